@@ -27,10 +27,11 @@ def test_restart_keeps_the_bans_and_leaves_postgresql_to_the_cluster(cluster: Cl
 
 def test_other_port_and_member_on_standby_are_refused_before_any_change(cluster: Cluster) -> None:
     env, (primary, member) = cluster.env, cluster.master_and_standby()
-    env.ssh(primary, f"crm_standby --node {member} --update on")
+    env.ssh(primary, f"crm_standby --node {member} --update on && crm_resource --ban --resource sso-database-clone --node {member}")
     try:
         refusal = env.run_failing_playbook("site", "-e", "sso_database_port=5433")
     finally:
-        env.ssh(primary, f"crm_standby --node {member} --delete")
+        env.ssh(primary, f"crm_standby --node {member} --delete && crm_resource --clear --resource sso-database-clone")
+    assert f"PostgreSQL is banned from {member}" in refusal.text
     assert ("set it to 5432" in refusal.text, f"{member} is on standby" in refusal.text, refusal.changed) == (True, True, 0)
     cluster.wait_until_healthy()

@@ -167,11 +167,11 @@ class _View:
             if self.nodes[name].get("maintenance") == "true" and name not in restarting
         ]
         yield from (Obstacle("paused", text) for text in pauses)
-        for name, resource in () if pauses or restarting else self.resources.items():
+        for name, resource in () if pauses else self.resources.items():
             settings = f"see its meta attributes with `crm_resource --resource {name} --query-xml`"
             if any(each.get("blocked") == each.get("failed") == "true" for each in resource.iter()):
                 yield Obstacle("stuck", f"{name} is blocked by a failure: see `crm_mon --one-shot`, then run `crm_resource --cleanup --resource {name}`")
-            elif any(each.get("managed") == "false" or each.get("blocked") == "true" for each in resource.iter()):
+            elif not restarting and any(each.get("managed") == "false" or each.get("blocked") == "true" for each in resource.iter()):
                 yield Obstacle("paused", f"{name} is unmanaged or blocked, so it does not fail over: {settings}")
             elif any(each.get("target_role", "").lower() in ("stopped", "unpromoted", "slave") for each in resource.iter()):
                 yield Obstacle("paused", f"{name} is disabled by its target-role: {settings}")

@@ -197,8 +197,10 @@ def _database_errors(running: RunningCluster, members: t.Sequence[str]) -> t.Ite
     copies = [name for name in members if running.hosts[name].data.get(directory, {}).get("mark") == mark]
     if len(members) > _database_size(primary) and len(copies) * 2 <= len(members):
         yield f"only {', '.join(copies)} of {len(members)} members have the data, so writes would stop: first go back to {_database_size(primary)} members"
+    behind = [each for each in running.obstacles("unfit", "ban") if each["member"] in copies and each["resource"] in ("", DATABASE_CLONE)]
+    if len(members) > _database_size(primary) and len(set(copies) - {each["member"] for each in behind}) * 2 <= len(members):
+        yield from (f"with more members, writes would stop while {each['text']}" for each in behind)
     if len(members) < _database_size(primary):
-        behind = [each for each in running.obstacles("unfit", "ban") if each["member"] in copies and each["resource"] in ("", DATABASE_CLONE)]
         yield from (f"the database cannot do with fewer members while {each['text']}" for each in behind)
 
 

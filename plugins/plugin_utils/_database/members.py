@@ -47,6 +47,8 @@ def running_errors(*, members: t.Sequence[str], hostvars: HostVars, port: int) -
         pairs = [(each.get("name"), each.get("value", "")) for each in ET.fromstring(found["stdout"]).iter("nvpair")] if found.get("rc") == 0 else []
         if any(key == "standby" and value.lower() in ("on", "true", "yes", "y", "1") for key, value in pairs):
             errors.append(f"{name} is on standby, so its PostgreSQL cannot run: first end that with `crm_standby --node {name} --delete`")
+        if "cli-ban-sso-database" in found.get("stdout", ""):
+            errors.append(f"PostgreSQL is banned from {name}: first end that with `crm_resource --clear --resource sso-database-clone --node {name}`")
         if (running := int(dict(pairs).get("pgport", port))) != port:
             errors.append(f"sso_database_port is {port}, but a running database cluster cannot change its port: set it to {running}")
     return list(dict.fromkeys(errors))

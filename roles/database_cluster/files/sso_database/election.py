@@ -20,6 +20,7 @@ class State:
     replayed: int
     highest_timeline: int  # the highest number that it has reserved, or has a history file for
     is_settled: bool = True  # False while it may have WAL on its disk that `timeline` and `end` do not show
+    awaits_timeline: bool = False  # it has the history file of a timeline that it has not reached
     is_primary: bool = False
     streams: bool = False
     has_reservation: bool = False
@@ -51,6 +52,8 @@ def plan_promotion(candidate: str, answers: Mapping[str, State], needed: int) ->
     best = max(voters, key=lambda name: (voters[name].timeline, voters[name].end, name == candidate))
     if voters[best].timeline > voters[candidate].timeline:
         raise Refusal(f"{best} has the data of a later promotion")
+    if best != candidate and voters[candidate].awaits_timeline:  # it would replay past the point where that timeline begins
+        raise Refusal(f"{best} has more WAL, which this member cannot take")
     timeline = max(state.highest_timeline for state in voters.values()) + 1
     return Plan(timeline, None if best == candidate else best, tuple(voters), needed)
 

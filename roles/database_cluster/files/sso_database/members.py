@@ -63,6 +63,7 @@ class Members:
             highest_timeline=max(int(timeline), int(reserved or 0), int(history or "0", 16)),
             # A standby asks for WAL only after it has replayed what is on its disk. `end` includes what it has received on its timeline.
             is_settled=bool(received) and parse_position(received) <= parse_position(end),
+            awaits_timeline=int(history or "0", 16) > int(timeline),
             is_primary=recovers == "f",
             streams=streams == "t",
             has_reservation=bool(reserved),

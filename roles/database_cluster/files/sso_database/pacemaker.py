@@ -67,11 +67,12 @@ class Pacemaker:
         return self.status().find(f"{INSTANCES}[@role='Promoted']") is not None
 
     def has_successor(self) -> bool:
-        """Whether another member runs a standby that has followed the primary."""
+        """Whether another member runs a standby that has followed the primary, and may be promoted."""
         status = self.status()
+        banned = {ban.get("node") for ban in status.iterfind("./bans/ban") if ban.get("resource") in ("sso-database", "sso-database-clone")}
         running = {node.get("name") for node in status.iterfind(f"{INSTANCES}[@role='Unpromoted'][@failed='false']/node")}
         fit = f"attribute[@name='{SCORE}'][@value='{Score.FIT.value}']"
-        return any(node.get("name") in running - {self.name} and node.find(fit) is not None for node in status.iterfind("./node_attributes/node"))
+        return any(node.get("name") in running - banned - {self.name} and node.find(fit) is not None for node in status.iterfind("./node_attributes/node"))
 
     def drop_forgotten_address(self, address: str) -> bool:
         """Pacemaker never probes for the address. So after `crm_resource --refresh`, it may start it elsewhere without stopping it here."""

@@ -99,7 +99,9 @@ class Postgres:
     def start_standby(self, patience: int) -> None:
         """Wait up to `patience` seconds until PostgreSQL accepts connections. A longer recovery goes on by itself."""
         self.kill()  # the children of a killed postmaster
-        (self.data / "postmaster.pid").unlink(missing_ok=True)  # after a reboot, another process may have its number
+        # PostgreSQL would take a zombie, or another process with the same number, for the owner of these locks.
+        for lock in (self.data / "postmaster.pid", self.sockets / f".s.PGSQL.{self.port}.lock"):
+            lock.unlink(missing_ok=True)
         write_durably(self.data / "standby.signal", "")
         try:
             run(str(self.binaries / "pg_ctl"), "start", f"--pgdata={self.configuration}", f"--timeout={patience}", limit=None, captures=False)
@@ -113,8 +115,10 @@ class Postgres:
             if not self._history_file(skipped).exists():
                 write_durably(self._history_file(skipped), SKIPPED)
         self.run("pg_ctl", "promote", f"--pgdata={self.configuration}", limit=None)
+        # A standby that is past the end of the old timeline can connect while it is in the same WAL file. It then reports its own position as
+        # received, which would acknowledge our writes up to there. So write them to the next file.
         # Until a checkpoint, neither pg_rewind nor `read_copy` could tell how far the files of this copy have come.
-        self.query("CHECKPOINT", limit=None)
+        self.query("SELECT pg_switch_wal()", "CHECKPOINT", limit=None)
         if (begun := int(self.control()["Latest checkpoint's TimeLineID"])) != new_timeline:
             raise Failure(f"PostgreSQL has begun the timeline {begun}, and not the reserved {new_timeline}")
 
@@ -179,11 +183,26 @@ class Postgres:
             is_fresh=not any(name.isdigit() and int(name) >= FIRST_USER_OBJECT for name in objects),
         )
 
-    def install_histories(self, lineage: Lineage, after: int) -> bool:
-        """Make a copy on the timeline `after` follow `lineage`. Returns whether it had the history of another timeline.
+    def discard_wal_outside(self, lineage: Lineage, timeline: int) -> None:
+        """Remove the WAL past the points where `lineage` has left `timeline` and the later ones. It was never acknowledged.
 
-        Without these files, a standby would replay its own WAL past the point where the primary has left its timeline.
+        PostgreSQL would replay it at its start. The files of the copy must not depend on it.
         """
+        for fork in (each for each in lineage.forks if each.timeline >= timeline):
+            for path in (self.data / "pg_wal").glob(f"{fork.timeline:08X}" + "[0-9A-F]" * 16):
+                size = path.stat().st_size
+                kept = fork.position - (int(path.name[8:16], 16) << 32) - int(path.name[16:], 16) * size
+                if kept <= 0:
+                    remove_durably(path)
+                elif kept < size:
+                    with path.open("r+b") as file:
+                        file.seek(kept)
+                        file.write(bytes(size - kept))
+                        file.flush()
+                        os.fsync(file.fileno())
+
+    def install_histories(self, lineage: Lineage, after: int) -> bool:
+        """Make a copy on the timeline `after` follow `lineage`. Returns whether it had the history of another timeline."""
         was_misled = False
         for timeline, text in lineage.history_files(after).items():
             present = self.read_lineage(timeline)
@@ -192,11 +211,12 @@ class Postgres:
                 was_misled = was_misled or bool(present.forks)
         return was_misled
 
-    def remove_unreachable_histories(self, copy: Copy) -> None:
-        """PostgreSQL follows the last history file before a gap in their numbers. It does not start if the copy is not in the past of that one."""
+    def remove_unreachable_histories(self, copy: Copy) -> Lineage:
+        """Returns what PostgreSQL will follow: the last history file before a gap in their numbers. It starts only if the copy is in that past."""
         last = copy.lineage.timeline
         while self._history_file(last + 1).exists():
             last += 1
         while last > copy.lineage.timeline and not self.read_lineage(last).contains(copy.lineage, copy.end):
             remove_durably(self._history_file(last))
             last -= 1
+        return self.read_lineage(last)

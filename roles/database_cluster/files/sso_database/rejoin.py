@@ -23,10 +23,12 @@ def rejoin(members: Members, online: Iterable[str], *, may_clone: bool) -> str:
             postgres.beside_data(".old").rename(postgres.data)  # `_put_in_place` was interrupted between its two renames
         if postgres.is_running():
             return "PostgreSQL runs here: nothing to do"
+        for leftover in (".new", ".old"):  # of an interrupted copy
+            shutil.rmtree(postgres.beside_data(leftover), ignore_errors=True)
         copy, primary = postgres.read_copy(), members.find_primary(online)
         if primary is None:
             require_usable_alone(copy)
-            postgres.remove_unreachable_histories(copy)
+            postgres.discard_wal_outside(postgres.remove_unreachable_histories(copy), copy.lineage.timeline)
             return "primary: none; nothing"
         repair = choose_repair(copy, primary, shutil.disk_usage(postgres.data.parent).free)
         remove_durably(postgres.settings_file("alone"))  # another member is the primary, so a person has given up what only this one had
@@ -41,7 +43,9 @@ def rejoin(members: Members, online: Iterable[str], *, may_clone: bool) -> str:
             if not may_clone:
                 raise NeedsNewCopy(f"this copy cannot follow the primary {primary.name}")
             _clone(members, primary, keeps_old=repair is Repair.SET_ASIDE)
-        postgres.install_histories(primary.lineage, postgres.read_copy().lineage.timeline)
+        timeline = postgres.read_copy().lineage.timeline
+        postgres.discard_wal_outside(primary.lineage, timeline)
+        postgres.install_histories(primary.lineage, timeline)
         return f"primary: {primary.name}; {repair.value}"
 
 
@@ -97,8 +101,6 @@ def _clone(members: Members, primary: Primary, *, keeps_old: bool) -> None:
     """Make a new copy beside the old one, which stays usable until the new one is complete."""
     postgres = members.postgres
     new, old, abandoned = (postgres.beside_data(suffix) for suffix in (".new", ".old", ".abandoned"))
-    for leftover in (new, old):
-        shutil.rmtree(leftover, ignore_errors=True)
     try:
         arguments = [f"--pgdata={new}", "--wal-method=stream", "--checkpoint=fast", "--no-password", "--no-sync"]
         postgres.run("pg_basebackup", *arguments, f"--dbname={members.conninfo(primary.name)}", limit=None)

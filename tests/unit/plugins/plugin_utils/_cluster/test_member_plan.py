@@ -112,6 +112,7 @@ REFUSALS = {
     "data of its own": lambda: site("abd", cluster("ab") | {"d": OWN_DATA}),
     "same version": lambda: site("abd", cluster("ab") | {"d": {"data": {"/other": {}}}}),
     "writes would stop": lambda: site("ade", cluster("a", device=True)),
+    "with more members, writes would stop": lambda: site("abcde", cluster("abc", obstacles=obstacle("unfit", "b"))),
     "cannot do with fewer members": lambda: site("abc", cluster("abcde", "abc", obstacles=obstacle("unfit", "b"))),
     "cluster-rebuild.md": lambda: remove("c", cluster("abc", "ab", obstacles=obstacle("unfit", "b")), is_gone=True),
     "ask that person first: it is paused": lambda: site("abc", cluster("abc", obstacles=obstacle("paused"))),
