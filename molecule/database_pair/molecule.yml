@@ -9,7 +9,7 @@ platforms:
   - {name: c2, release: bookworm, layers: [postgresql, pacemaker, ubuntu, ssod], groups: [sso_cluster, sso_database], disk: 4096}
   - {name: q1, release: bookworm, layers: [quorum, ubuntu], groups: [sso_quorum_device]}
   - {name: s1, release: trixie, layers: [ssod], groups: [sso_servers]}
-  - {name: c3, release: bookworm, layers: [postgresql, pacemaker, ssod], groups: [spare]}
+  - {name: c3, release: bookworm, layers: [postgresql, pacemaker, ssod], groups: [spare], disk: 4096}
 ansible:
   executor:
     args:

@@ -60,5 +60,5 @@ def test_retired_member_is_added_again(env: Environment, cluster: Cluster) -> No
     others = cluster.members
     edit_inventory(cluster, [*others, "c3"])
     with assert_undisturbed(cluster, [*others, "s1"]):
-        env.run_playbook("site")
+        env.run_playbook("site", "-e", "sso_returning_server=c3")
     cluster.wait_until_healthy()
