@@ -62,6 +62,7 @@ def test_dead_host_is_removed_and_the_secret_is_rotated_while_another_server_is_
     assert ("NOT wiped" in removal.output, "servers hold it, and not s1" in removal.text) == (True, True), removal.output
     env.power("on", "s1")
     env.wait_until_healthy(["m1", "s1"])
+    env.ssh("s1", "systemctl start probe")  # test_whole_run.py reads it
     assert env.server("s1")["key_id"] == env.server("m1")["key_id"] != old
 
 
