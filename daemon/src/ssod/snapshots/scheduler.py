@@ -12,7 +12,6 @@ from ssod.core.access import Caller
 from ssod.core.ha.takeover import SYSTEM_CALLER
 from ssod.core.snapshot_loss import Checkpoint
 from ssod.core.snapshots import MAX_BUSY_SHARE, LastRun, next_snapshot_time
-from ssod.db.snapshot_notes import Notes
 from ssod.errors import SnapshotFailed, SsodError
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.snapshots.copier import SNAPSHOT_BACKOFF, Copier, describe_failure
@@ -112,7 +111,7 @@ class SnapshotScheduler(ServiceBase):
         differs = counts != self._row_counts and any(count != newest.rows.get(table, 0) for table, count in counts.items())
         if self._changed_at is None and newest is self._newest:
             self._row_counts = counts
-            if differs or self._monitor.notes != Notes(self._checkpoint, {}):
+            if differs or self._monitor.notes.marks or self._monitor.notes.checkpoint != self._checkpoint:
                 self.note_change(is_urgent=differs)
 
     def stop(self) -> None:
