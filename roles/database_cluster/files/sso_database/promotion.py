@@ -31,7 +31,7 @@ class Candidate:
             except TooFew:
                 if time.monotonic() >= deadline:
                     raise
-            time.sleep(0.1)
+            time.sleep(0.1)  # between two surveys
 
     def promote(self, plan: Plan) -> None:
         members = self.members

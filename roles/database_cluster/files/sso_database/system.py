@@ -45,7 +45,7 @@ def wait_until(condition: Callable[[], object], limit: float) -> bool:
     while not condition():
         if time.monotonic() >= deadline:
             return False
-        time.sleep(0.05)
+        time.sleep(0.05)  # between two checks
     return True
 
 
