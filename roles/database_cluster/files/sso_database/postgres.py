@@ -59,7 +59,7 @@ class Postgres:
     def control(self) -> dict[str, str]:
         """The output of pg_controldata."""
         lines = (line.partition(":") for line in self.run("pg_controldata", str(self.data)).splitlines())
-        return {key.strip(): value.strip() for key, _, value in lines}
+        return {key.strip(): value.strip() for key, _colon, value in lines}
 
     def probe(self, limit: float) -> None:
         """A primary commits, without waiting for the standbys. A standby only answers. Raises Timeout or another Failure."""
