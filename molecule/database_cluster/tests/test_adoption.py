@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from support.cluster import Cluster
 from support.environment import Environment
@@ -11,8 +13,8 @@ pytestmark = pytest.mark.order(1)
 
 
 def configuration(env: Environment) -> list[str]:
-    """The cluster's stored configuration, sorted."""
-    return sorted(env.ssh("c1", "cibadmin --query --scope configuration").split())
+    """The words of the cluster's stored configuration, sorted. A pause that has ended leaves an empty set, which does not count."""
+    return sorted(re.sub(r"<meta_attributes [^>]*/>", "", env.ssh("c1", "cibadmin --query --scope configuration")).split())
 
 
 def postgresql_start_times(cluster: Cluster) -> list[str]:

@@ -85,9 +85,13 @@ def parse_desired_cib(xml: str, option: str = "xml") -> ET.Element:
 
 
 def canonical_cib_element(element: ET.Element) -> tuple[t.Any, ...]:
-    """A form for comparing elements. The order of attributes and white space do not matter; the order of children does."""
+    """A form for comparing elements. The order of attributes and white space do not matter; the order of children does.
+
+    An empty set of meta attributes does not count. `crm_resource --meta --delete-parameter` leaves one behind.
+    """
     attributes = {name: LEGACY_PACEMAKER_ROLES.get(value, value) if name in CIB_ROLE_ATTRIBUTES else value for name, value in element.attrib.items()}
-    return element.tag, tuple(sorted(attributes.items())), tuple(canonical_cib_element(child) for child in element)
+    children = (child for child in element if child.tag != "meta_attributes" or len(child) or child.get("id-ref"))
+    return element.tag, tuple(sorted(attributes.items())), tuple(map(canonical_cib_element, children))
 
 
 def cib_element_kind(element: ET.Element) -> tuple[str, ...]:

@@ -180,6 +180,14 @@ def test_pause_of_a_person_stays_unless_the_task_names_it(live_cib: ET.Element, 
     assert values_after(desired) == ["other"]
 
 
+def test_pause_that_has_ended_is_no_change(live_cib: ET.Element) -> None:
+    existing = configured_cib(live_cib)
+    device = existing.find("configuration/resources/primitive[@id='sso-fence-b1']")
+    assert device is not None
+    device.append(ET.fromstring('<meta_attributes id="left-by-crm_resource"/>'))
+    assert cib.plan_cib_updates(configuration_element(existing), desired_configuration(), {}) == []
+
+
 def test_reordered_children_are_a_change() -> None:
     """The members of a group start in their order."""
     one = ET.fromstring('<group id="g"><primitive id="a"/><primitive id="b"/></group>')
