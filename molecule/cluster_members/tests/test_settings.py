@@ -21,6 +21,14 @@ def test_restart_keeps_the_bans_and_leaves_postgresql_to_the_cluster(cluster: Cl
     finally:
         env.ssh(free, "crm_resource --clear --resource sso-database-clone")
         env.ssh(free, f"crm_resource --resource sso-fence-{free} --meta --delete-parameter is-managed")
+    tie = f'<rsc_location id="cli-prefer-sso-database-clone" rsc="sso-database-clone" role="Promoted" node="{free}" score="INFINITY"/>'
+    env.ssh(free, f"cibadmin --create --scope constraints --xml-text '{tie}'")  # as `crm_resource --move` leaves it
+    try:
+        env.run_playbook("site", "-e", "sso_database_max_connections=340")
+        assert (cluster.primary(free), env.sql(free, "SHOW max_connections")) == (free, "340")
+        assert "cli-prefer" in env.ssh(free, "cibadmin --query --scope constraints")
+    finally:
+        env.ssh(free, "crm_resource --clear --resource sso-database-clone")
     env.run_playbook("site")
     cluster.wait_until_healthy()
 

@@ -16,7 +16,14 @@
       register: __sso_bans
       changed_when: false
 
-    # A move would end the ban of its target. If all are banned, the primary restarts where it is.
+    - name: Check whether a person has tied the primary to its member
+      ansible.builtin.command:
+        argv: [/usr/sbin/cibadmin, --query, --xpath, "//rsc_location[@id='cli-prefer-sso-database-clone'][@node='{{ inventory_hostname }}']"]
+      register: __sso_tie
+      failed_when: __sso_tie.rc not in [0, 105]  # 105: there is none
+      changed_when: false
+
+    # A move would end the tie, and the ban of its target. With a tie, or if all are banned, the primary restarts where it is.
     - name: Move the role of primary
       ansible.builtin.command:
         argv: [/usr/sbin/crm_resource, --move, --resource, sso-database-clone, --promoted, --node, "{{ _sso_successors[0] }}",
@@ -24,7 +31,7 @@
       vars:
         _sso_banned: "{{ __sso_bans.stdout | regex_findall('<ban [^>]*resource=\"sso-database(?:-clone)?\" node=\"([^\"]+)\"') }}"
         _sso_successors: "{{ __sso_followers.stdout_lines | reject('in', _sso_banned) }}"
-      when: _sso_successors is truthy
+      when: _sso_successors is truthy and __sso_tie.rc != 0
       register: __sso_moved
       changed_when: true
 
