@@ -17,3 +17,5 @@ bugfixes:
     election. Such a member could also stop the election, or never follow the primary again.
   - >-
     A primary of the database cluster that hangs, or whose disk is full, makes way for a standby within a minute. The status names the full disk.
+  - >-
+    A cluster that had lost its quorum with the master could wait 80 s before it admitted a returning member.

@@ -39,6 +39,9 @@ _sso_properties:
   # that, and sleeps for one second, once or twice (do_pe_invoke_callback). With the delay, the vote of the quorum device also arrives
   # before Pacemaker decides.
   transition-delay: 200ms
+  # A member that loses the quorum cancels monitors and stops resources. With Pacemaker's limit of two actions for each core, a stop can
+  # overtake its cancellation. Pacemaker then waits 80 s for that, and admits no returning member meanwhile.
+  node-action-limit: "32"
 
 _sso_cluster_questions: >-
   {{ '_cluster.addresses.plan_cluster_questions' | holdfast.sso._decide(
