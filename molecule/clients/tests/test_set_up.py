@@ -71,8 +71,10 @@ def test_client_whose_sudo_fails_stops_no_other_host(env: Environment, billing: 
 def test_misspelt_unit_and_a_unit_that_cannot_reload_are_refused_before_a_credential_is_removed(env: Environment, billing: Billing) -> None:
     file = {"template": "molecule/clients/templates/billing.json.j2", "dest": "/etc/billing/app.json"}
     deliveries = [file | {"reload": "billing"}, {"credential": "db-password", "value": "billing/db/password", "unit": "biling"}]
+    deliveries.append(file | {"dest": "/etc/default/ssh", "reload": "ssh"})
     run = env.run_failing_playbook("site", "--limit", "web2", "-e", json.dumps({"sso_deliveries": deliveries}))
     assert "this host has no unit biling.service" in run.text and "write restart instead of reload" in run.text
+    assert "ssh.service reads its EnvironmentFile= only at a start" in run.text
     assert run.changes == []
 
 

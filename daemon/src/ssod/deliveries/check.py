@@ -7,6 +7,7 @@ import os
 import shutil
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
+from fnmatch import fnmatchcase
 from pathlib import PurePath
 from typing import NamedTuple
 
@@ -157,6 +158,8 @@ def _check_place(delivery: Delivery) -> Iterator[str]:
     properties = systemd.read_properties(unit, "RuntimeDirectory", "RuntimeDirectoryPreserve", *_REFUSALS)
     if delivery.action.verb == "restart" and (refusal := next((each for each in _REFUSALS if properties.get(each) == "yes"), "")):
         yield f"{unit} cannot be restarted, because it has {refusal}=yes. Next: use reload, or name the unit that starts it"
+    if delivery.action.verb == "reload" and any(fnmatchcase(delivery.dest, each) for each in systemd.read_environment_files(unit)):
+        yield f"{unit} reads its EnvironmentFile= only at a start, so it would keep the old value. Next: write restart instead of reload"
     directories = properties.get("RuntimeDirectory", "").split() if properties.get("RuntimeDirectoryPreserve") != "yes" else []
     if any(dest.is_relative_to(PurePath("/run", each)) for each in directories):
         yield f"systemd deletes this file whenever {unit} stops. Next: use another directory, or set RuntimeDirectoryPreserve=yes"

@@ -109,6 +109,12 @@ def read_properties(unit: str, *names: str) -> dict[str, str]:
     return read_units([unit], *names)[unit]
 
 
+def read_environment_files(unit: str) -> list[str]:
+    """The patterns of the unit's EnvironmentFile=. Raises DeliveryError."""
+    lines = _run_checked("systemctl", "show", "--property=EnvironmentFiles", "--value", "--", unit.replace("@.", "@any."))
+    return [line.rpartition(" (")[0] for line in lines.decode(errors="replace").splitlines() if line]
+
+
 def _query_journal(*arguments: str) -> list[dict[str, str]]:
     text = _run("journalctl", "--quiet", "--output=json", "_PID=1", *arguments).stdout.decode(errors="replace")
     return [json.loads(line) for line in text.splitlines()]

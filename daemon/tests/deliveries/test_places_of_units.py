@@ -1,0 +1,40 @@
+"""Places that a unit treats in a special way: it deletes its RuntimeDirectory=, and reads its EnvironmentFile= only at a start."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Literal
+
+import pytest
+
+from ssod.deliveries.check import find_warnings
+from ssod.deliveries.plan import Delivery, UnitAction
+
+
+@pytest.mark.parametrize(("preserve", "is_deleted"), [("no", True), ("restart", True), ("yes", False)])
+def test_only_preserve_yes_keeps_the_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, preserve: str, is_deleted: bool) -> None:
+    (tmp_path / "systemctl").write_text(f"#!/bin/sh\necho RuntimeDirectory=other app\necho RuntimeDirectoryPreserve={preserve}\n")
+    (tmp_path / "systemctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    delivery = Delivery("/run/app/key", ("@sso(a/b/c)",), "/run/app/key", action=UnitAction("restart", "app.service"))
+    assert any("systemd deletes this file" in each for each in find_warnings(delivery)) == is_deleted
+
+
+@pytest.mark.parametrize(
+    ("verb", "dest", "is_missed"),
+    [
+        ("reload", "/etc/default/app", True),
+        ("reload", "/etc/app/a.env", True),
+        ("reload", "/etc/app/a.conf", False),
+        ("restart", "/etc/default/app", False),
+    ],
+)
+def test_reload_misses_an_environment_file(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, verb: Literal["reload", "restart"], dest: str, is_missed: bool
+) -> None:
+    lines = "/etc/default/app (ignore_errors=yes)\n/etc/app/*.env (ignore_errors=no)"
+    (tmp_path / "systemctl").write_text(f"#!/bin/sh\necho '{lines}'\n")
+    (tmp_path / "systemctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    delivery = Delivery(dest, ("@sso(a/b/c)",), dest, action=UnitAction(verb, "app.service"))
+    assert any("EnvironmentFile=" in each for each in find_warnings(delivery)) == is_missed
