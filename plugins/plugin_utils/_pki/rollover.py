@@ -65,6 +65,12 @@ def ca_step_errors(step: CaRolloverStep) -> list[str]:
             f"these programs would refuse the servers unless they trust the new CA: {', '.join(programs)}. For each one that is in use, run"
             " issue_certificate.yml -e sso_program=NAME, and copy its ca.pem to its host. Then run this with -e sso_ca_programs_trust=true"
         )
+    # The listener needs the new CA before the step `issue`, and a certificate from it before `drop`. It reads both only at its start.
+    if step.to in ("issue", "drop") and not step.programs_trust and step.groups.get("sso_event_listener"):
+        errors.append(
+            "the event listener would get no more alerts: run event_listener.yml now, and restart ansible-rulebook. Then run this with"
+            " -e sso_ca_programs_trust=true"
+        )
     return [*errors, *_unfinished_ca_step_errors(step.groups, step.looks, step.certificate)]
 
 

@@ -10,6 +10,7 @@ import itertools
 import pathlib
 import typing as t
 
+import pytest
 from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import ca_step_is_due
 
@@ -83,6 +84,13 @@ def test_external_database_must_trust_the_new_ca_first() -> None:
 
 def test_rollover_of_an_external_ca_is_refused() -> None:
     assert "you manage the CA" in only_error(ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, source="files"))
+
+
+@pytest.mark.parametrize(("to", "is_refused"), [("trust", False), ("issue", True), ("drop", True), ("undone", False)])
+def test_step_waits_for_the_event_listener(to: str, is_refused: bool) -> None:
+    groups = GROUPS | {"sso_event_listener": ["control"]}
+    assert ["event_listener.yml" in each for each in ca_step_errors(to, groups, SERVER_INFOS, {})] == [True] * is_refused
+    assert ca_step_errors(to, groups, SERVER_INFOS, {}, programs_trust=True) == []
 
 
 def test_servers_keep_the_old_ca_until_the_programs_trust_the_new_one(tmp_path: pathlib.Path) -> None:
