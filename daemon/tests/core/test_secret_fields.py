@@ -23,6 +23,10 @@ from ssod.core.secret_fields import is_secret_name
         "dsn",
         "connection_string",
         "DATABASE_URL",
+        "redis_url",
+        "private_pem",
+        "totp_seed",
+        "slack_webhook",
     ],
 )
 def test_name_suggests_a_secret(name: str) -> None:
