@@ -132,7 +132,7 @@ def test_set_with_a_file_does_not_read_the_stored_properties(config_ssod: FakeSs
     stdin = json.dumps({"password": CANARY}).encode()
     assert ssoctl("config", "put", "billing", "db", "-", "--set", "host=new", stdin=stdin).code == 0
     assert config_ssod.requests[-1].body == {"properties": {"host": "new", "password": CANARY}}
-    assert config_ssod.request_lines() == ["GET /v1/applications/billing", f"PUT {PATH}"]
+    assert config_ssod.request_lines() == ["GET /v1/applications/billing", f"PUT {PATH}?dry_run=true", f"PUT {PATH}"]
 
 
 def test_set_refuses_masked_fields_and_suggests_ask(config_ssod: FakeSsod, ssoctl: Ssoctl) -> None:

@@ -276,6 +276,7 @@ class Store:
         self.batches: list[list[dict[str, object]]] = []
         self.fail_at: int | None = None
         fake.answers[LOAD] = self.answer
+        fake.answers["GET /v1/applications/app"] = APPLICATION | {"fields": [{"name": "password"}]}
 
     def answer(self, request: Request) -> Reply:
         if len(self.batches) == self.fail_at:
@@ -370,6 +371,7 @@ def test_load_refuses_progress_that_does_not_match(
     assert ssoctl("mapping", "load", "app", file).code == 0
 
 
+@pytest.mark.usefixtures("store")
 def test_load_names_file_and_line_of_each_refused_mapping(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     conditions = ["user:u000001: the application has no field x", "something of none of them"]
     fake.answers[LOAD] = problem(422, "invalid-value", conditions=conditions)
@@ -380,6 +382,7 @@ def test_load_names_file_and_line_of_each_refused_mapping(fake: FakeSsod, ssoctl
     assert "nothing was changed" in result.err
 
 
+@pytest.mark.usefixtures("store")
 def test_load_names_the_line_of_a_malformed_mapping(fake: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:
     fake.answers[LOAD] = problem(
         400, "malformed-request", detail="Expected `str` of length <= 512 - at `$.mappings[2].external_id`"

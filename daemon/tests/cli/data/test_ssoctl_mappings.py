@@ -38,6 +38,7 @@ def mapping_ssod(fake: FakeSsod) -> FakeSsod:
         f"DELETE {PATH}?dry_run=true": {"version": 3},
         f"GET {OWN}": MAPPING,
         f"PUT {OWN}": PUT_RESPONSE,
+        f"PUT {OWN}?dry_run=true": PUT_RESPONSE,
         f"DELETE {OWN}": {"version": 3},
         f"GET {BASE}/credentials": CREDENTIALS,
         f"POST {BASE}/tickets": {"ticket": "hft1.abc", "expires_at": "2026-11-23T10:02:00Z"},
@@ -124,7 +125,8 @@ def test_put_refuses_ask_together_with_credentials(mapping_ssod: FakeSsod, ssoct
 def test_put_own_does_not_read_the_mapping_first(mapping_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
     stdin = b'{"pin": "1"}'
     assert ssoctl("mapping", "put", "billing", "own", "--external-id", "A", "--credentials", "-", stdin=stdin).code == 0
-    assert mapping_ssod.requests[0].body == {"external_id": "A", "credentials": {"pin": "1"}}
+    assert mapping_ssod.request_lines() == [f"PUT {OWN}?dry_run=true", f"PUT {OWN}"]
+    assert mapping_ssod.requests[-1].body == {"external_id": "A", "credentials": {"pin": "1"}}
     assert ssoctl("mapping", "put", "billing", "own", "--position", "1").code == 2
 
 

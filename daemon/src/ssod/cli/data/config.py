@@ -24,7 +24,7 @@ from ssod.cli.common.output import (
     warn,
     warn_if_cached,
 )
-from ssod.cli.common.prompts import confirm, confirm_on_tty, is_output_on_terminal
+from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import config_table, configs_table
@@ -43,6 +43,7 @@ from ssod.cli.data.deletion import describe_undo, warn_of_units
 from ssod.cli.data.execute import CommandWithProgram
 from ssod.cli.data.generation import confirm_second_values, generation_rules
 from ssod.cli.data.history import add_history_commands
+from ssod.cli.data.removals import confirm_removal
 from ssod.cli.data.watch import watch
 from ssod.schemas.applications import Config, Configs, ConfigWritten
 from ssod.schemas.base import Deleted
@@ -170,7 +171,7 @@ def put(  # noqa: PLR0913  the parameters are the flags
     }
     body: dict[str, object] = {key: each for key, each in members.items() if each is not None}
     path = _config_api_path(application, name)
-    if file is not None and not dry_run and not yes and is_output_on_terminal():
+    if file is not None and not dry_run and not yes:
         _confirm_field_removals(client, application, name, body)
     if rules and not yes:
         confirm_second_values(client, application, name, rules)
@@ -233,10 +234,8 @@ for command in (pending.stage, pending.activate, pending.discard):
 
 
 def _confirm_field_removals(client: SsodClient, application: str, name: str, body: dict[str, object]) -> None:
-    """Ask before fields are removed: people often give one field, and expect to keep the others."""
-    preview = client.preview_change("PUT", _config_api_path(application, name), body, ConfigWritten).document
-    if preview.changes.removed:
-        confirm_on_tty(f"remove {', '.join(preview.changes.removed)} from {application}/{name}: FILE does not name them")
+    removed = client.preview_change("PUT", _config_api_path(application, name), body, ConfigWritten).document.changes.removed
+    confirm_removal(client, application, removed, f"remove {', '.join(removed)} from {application}/{name}: FILE does not name them")
 
 
 def _print_dates(client: SsodClient, application: str, name: str, fields: Collection[str]) -> None:

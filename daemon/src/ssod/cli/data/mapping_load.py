@@ -7,9 +7,10 @@ import os
 import re
 import sys
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
+from functools import cache
 from pathlib import Path
 from typing import Annotated, BinaryIO
 
@@ -26,6 +27,7 @@ from ssod.cli.common.progress import ProgressCallback, progress_bar
 from ssod.cli.common.prompts import confirm_on_tty, is_output_on_terminal
 from ssod.cli.common.session import CliSession, get_session
 from ssod.cli.common.steps import ChangeStep
+from ssod.cli.data.removals import require_no_masked_removal
 from ssod.cli.formats.csv_reader import InputLineError, MappingEntry
 from ssod.cli.formats.mapping_reader import MappingFileFormat, read_mappings
 from ssod.core.mappings import has_copy_paste_error
@@ -88,16 +90,28 @@ def load(  # noqa: PLR0913  the parameters are the flags
     _require_known_encoding(encoding)
     client = get_session(context).client
 
+    @cache
     def fields() -> list[str]:
         return [field.name for field in client.get(api_path("applications", application), Application).document.fields]
 
+    def refuse_removals(batch: list[MappingEntry]) -> None:
+        removed = _find_removals(client, application, batch, set(fields()))
+        require_no_masked_removal(client, application, removed, _describe_removals(application, removed))
+
     with _open_file_or_stdin(file) as stream:
-        if stream.seekable() and (dry_run or (not yes and is_output_on_terminal())):
+        # A person is asked once, about the whole file. A pipe or a script stops before a batch that would remove a password.
+        reads_ahead = stream.seekable() and (dry_run or (not yes and is_output_on_terminal()))
+        if reads_ahead:
             start = stream.tell()
-            with suppress(InputLineError), closing(read_mappings(stream, file_format, fields, encoding)) as source:
-                _confirm_credential_removals(client, application, source, set(fields()), dry_run=dry_run)
+            with closing(read_mappings(stream, file_format, fields, encoding)) as source:
+                removed = _find_removals(client, application, source, set(fields()))
+            if removed and dry_run:
+                warn(f"this would {_describe_removals(application, removed)}")
+            elif removed:
+                confirm_on_tty(_describe_removals(application, removed))
             stream.seek(start)
-        loader = _MappingLoader(get_session(context), application, file, dry_run=dry_run)
+        check = None if reads_ahead or yes or dry_run else refuse_removals
+        loader = _MappingLoader(get_session(context), application, file, check, dry_run=dry_run)
         quiet = as_json or not sys.stderr.isatty()  # show progress only on a terminal
         size = None if quiet else os.fstat(stream.fileno()).st_size or None
         with (
@@ -124,21 +138,25 @@ def load(  # noqa: PLR0913  the parameters are the flags
         echo(f"  {'would be ' if dry_run else ''}removed: {', '.join(document.removed_credentials)}")
 
 
-def _confirm_credential_removals(
-    client: SsodClient, application: str, entries: Iterable[MappingEntry], fields: set[str], *, dry_run: bool
-) -> None:
-    """Ask before credentials are removed. Each row replaces all credentials of a mapping, even if it has only a new password."""
+def _find_removals(client: SsodClient, application: str, entries: Iterable[MappingEntry], fields: set[str]) -> list[str]:
+    """Each row replaces all credentials of a mapping, even if it has only a new password."""
     removed: set[str] = set()
-    partial = (each for each in entries if fields.difference(each.mapping.get("credentials", fields)))
+    partial = (each for each in _until_wrong_line(entries) if fields.difference(each.mapping.get("credentials") or fields))
     for batch in _batch_mappings(partial):
         path, body = api_path("applications", application, "mappings", "load"), {"mappings": [each.mapping for each in batch]}
         with suppress(ProblemError):  # the real load reports the same refusal later, with the line number
             removed.update(client.preview_change("POST", path, body, Loaded).document.removed_credentials)
-    loss = f"remove {', '.join(sorted(removed))} from mappings of {application}, because the file gives them only other credentials"
-    if removed and dry_run:
-        warn(f"this would {loss}")
-    elif removed:
-        confirm_on_tty(loss)
+    return sorted(removed)
+
+
+def _until_wrong_line(entries: Iterable[MappingEntry]) -> Iterator[MappingEntry]:
+    """The real load reports a wrong line, after it has loaded the batches before it."""
+    with suppress(InputLineError):
+        yield from entries
+
+
+def _describe_removals(application: str, removed: list[str]) -> str:
+    return f"remove {', '.join(removed)} from mappings of {application}, because the file gives them only other credentials"
 
 
 def _format_from_suffix(file: Path) -> MappingFileFormat:
@@ -177,7 +195,16 @@ def _open_file_or_stdin(file: Path) -> Iterator[BinaryIO]:
 
 
 class _MappingLoader:
-    def __init__(self, session: CliSession, application: str, file: Path, *, dry_run: bool) -> None:
+    def __init__(
+        self,
+        session: CliSession,
+        application: str,
+        file: Path,
+        check: Callable[[list[MappingEntry]], None] | None,
+        *,
+        dry_run: bool,
+    ) -> None:
+        self._check = check
         self._steps = session.steps
         self._client = session.client
         self._application = application
@@ -258,6 +285,8 @@ class _MappingLoader:
         check_command = f"ssoctl mapping list {self._application}"
         step = ChangeStep(f"{len(batch)} mappings from line {batch[0].line} of {self._file} were loaded", check_command)
         try:
+            if self._check:
+                self._check(batch)
             loaded = self._client.send_change("POST", path, body, Loaded, step, dry_run=self._dry_run).document
         except ProblemError as problem:
             raise self._add_line_numbers(problem, batch) from None

@@ -14,13 +14,14 @@ from ssod.cli.common.json_input import read_json_object, require_string_values
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_option
 from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, print_json_or_text, print_table, warn
 from ssod.cli.common.principals import warn_of_unknown_principals
-from ssod.cli.common.prompts import confirm, confirm_on_tty, is_interactive, is_output_on_terminal, prompt_without_echo
+from ssod.cli.common.prompts import confirm, is_interactive, prompt_without_echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import mapping_table, mappings_table
 from ssod.cli.data.deletion import describe_undo
 from ssod.cli.data.history import add_history_commands
 from ssod.cli.data.mapping_load import load
+from ssod.cli.data.removals import confirm_removal
 from ssod.schemas.applications import Application
 from ssod.schemas.base import Deleted
 from ssod.schemas.mappings import Mapping, Mappings, MappingWritten
@@ -108,7 +109,7 @@ def put(  # noqa: PLR0913  the parameters are the flags
 
     def attempt() -> None:
         complete = body if principal == OWN_MAPPING_KEYWORD else _fetch_current_mapping(client, application, principal) | body
-        if credentials is not None and complete.get("if_version") != 0 and not dry_run and not yes and is_output_on_terminal():
+        if credentials is not None and complete.get("if_version") != 0 and not dry_run and not yes:
             _confirm_credential_removals(client, application, principal, complete)
         _put_mapping(context, application, principal, complete, dry_run=dry_run, as_json=as_json)
 
@@ -212,12 +213,9 @@ def _set_mapping_enabled(
 
 
 def _confirm_credential_removals(client: SsodClient, application: str, principal: str, body: dict[str, object]) -> None:
-    """Ask before credentials are removed: people often give one field, and expect to keep the others."""
-    preview = client.preview_change("PUT", _mapping_api_path(application, principal), body, MappingWritten).document
-    if preview.changes.removed:
-        confirm_on_tty(
-            f"remove {', '.join(preview.changes.removed)} from {application}/{principal}, because you gave only the others"
-        )
+    removed = client.preview_change("PUT", _mapping_api_path(application, principal), body, MappingWritten).document.changes.removed
+    action = f"remove {', '.join(removed)} from {application}/{principal}, because you gave only the others"
+    confirm_removal(client, application, removed, action)
 
 
 def _put_mapping(
