@@ -13,6 +13,15 @@ breaking_changes:
     application_config, credential_mapping - the task also fails before it empties a masked value, deletes a pending one, creates a deleted
     configuration whose password was changed, or overwrites what a mapping's own user has set. If you mean it, add ``data_loss: accept``.
   - >-
+    application_config, credential_mapping - the task fails before it puts a replaced password back. It also fails for any other password if the
+    replaced one is destroyed, or has left the history. Correct the password in the task. If you mean it, add ``data_loss: accept``.
+  - >-
+    In a script, ``ssoctl config put``, ``mapping put`` and ``mapping load`` refuse to remove a masked field. Give all fields, or add ``--yes``.
+  - >-
+    A new delivery of a unit's ``EnvironmentFile=`` refuses ``reload``, with which the unit kept the old value. Write ``restart``.
+  - >-
+    With an event listener, ``rotate_ca.yml`` stops before each step that would cut it off. Do what the message says, and repeat the step.
+  - >-
     A rollback keeps a later mapping that is disabled, and a later configuration or field whose password a target may have. Delete those yourself.
   - >-
     ``site.yml`` refuses to set up a removed server that is still in the inventory. Take it out, or add ``-e sso_returning_server=HOST``.

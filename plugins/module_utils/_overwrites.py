@@ -20,11 +20,15 @@ DATA_LOSS_OPTION: Fields = {"type": "str", "choices": ["refuse", "accept"], "def
 TARGET_CHANGE = "the target"
 
 
+def _find_last_write(versions: t.Sequence[Fields], field: str) -> int | None:
+    return next((index for index, each in enumerate(versions) if each["written"] and field in each["written"]["fields"]), None)
+
+
 def describe_overwrites(versions: t.Sequence[Fields], changes: Fields, generated: t.Collection[str], own_user: str = "") -> list[str]:
     """A sentence for each field whose last change the write would undo. `versions` are newest first. `own_user` is that of a mapping."""
     replaced, sentences = {*changes["changed"], *changes["removed"]}, []
     for field in sorted({*replaced, *generated}):
-        index = next((index for index, each in enumerate(versions) if each["written"] and field in each["written"]["fields"]), None)
+        index = _find_last_write(versions, field)
         if index is None:
             continue
         written, older = versions[index]["written"], versions[index + 1 :]
@@ -40,6 +44,21 @@ def describe_overwrites(versions: t.Sequence[Fields], changes: Fields, generated
     return sentences
 
 
+def describe_returning_values(versions: t.Sequence[Fields], fields: t.Iterable[str], former_values: t.Collection[str]) -> list[str]:
+    """A sentence for each of these masked fields that could get a retired value back. ssod has found `former_values` in old versions."""
+    sentences = []
+    for field in fields:
+        index = _find_last_write(versions, field)
+        replaced = versions[index + 1 : index + 2] if index is not None else []
+        if field in former_values:
+            sentences.append(f"{field} would get a value back that somebody has replaced")
+        elif replaced and replaced[0]["state"] == "destroyed":
+            sentences.append(f"{field} could get the value of the destroyed version {replaced[0]['version']} back")
+        elif len(versions) > 1 and not replaced and versions[-1]["version"] > 1:
+            sentences.append(f"{field} could get an old value back: the history no longer shows what its present value has replaced")
+    return sentences
+
+
 def require_no_deleted_password(api: SsodClient, address: t.Sequence[str], fields: t.Collection[str]) -> None:
     """Refuse to create a configuration again if a change of password had set one of these fields before its deletion."""
     versions = [each for each in (api.find(*address, "history") or {}).get("versions", ()) if each["written"]]
@@ -52,17 +71,20 @@ def require_no_deleted_password(api: SsodClient, address: t.Sequence[str], field
         )
 
 
-def require_no_loss(module: SsoModule, address: t.Sequence[str], changes: Fields, body: t.Mapping[str, t.Any], next_step: str) -> None:
-    """`address` is the path of an entry that exists. `changes` are those of a dry run of `body`."""
+def require_no_loss(module: SsoModule, address: t.Sequence[str], preview: Fields, body: t.Mapping[str, t.Any], next_step: str) -> None:
+    """`address` is the path of an entry that exists. `preview` is the answer to a dry run of `body`."""
+    changes = preview["changes"]
     generated = set(body.get("generate", ())).intersection(changes["added"])
     if not (changes["changed"] or changes["removed"] or generated):
         return
     api, values = module.api, body.get("properties") or body.get("credentials") or {}
     gone = {**{name: "become empty" for name in changes["changed"] if values.get(name) == ""}, **dict.fromkeys(changes["removed"], "be removed")}
-    fields = api.get(*address[:2])["fields"] if gone else ()
-    losses = [f"the masked field {each['name']} would {gone[each['name']]}" for each in fields if each["masked"] and each["name"] in gone]
+    masked = [each["name"] for each in api.get(*address[:2])["fields"] if each["masked"]]
+    losses = [f"the masked field {name} would {gone[name]}" for name in masked if name in gone]
     is_own = address[-1] == f"user:{module.params['caller'] or pwd.getpwuid(os.geteuid()).pw_name}"
-    losses += describe_overwrites(api.get(*address, "history")["versions"], changes, generated, "" if is_own else address[-1])
+    versions = api.get(*address, "history")["versions"]
+    losses += describe_overwrites(versions, changes, generated, "" if is_own else address[-1])
+    losses = losses or describe_returning_values(versions, (name for name in masked if name in changes["changed"]), preview.get("former_values", ()))
     if losses:
         raise SsodError(
             "data-loss", f"{address[1]}/{address[-1]} would lose values, so nothing was changed", f"{next_step}. If you mean it, say data_loss: accept", losses

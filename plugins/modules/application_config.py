@@ -87,8 +87,9 @@ options:
     default: present
   data_loss:
     description:
-      - What to do if the task would remove or empty a masked field, overwrite a changed password or a rollback, generate a field that was
-        removed, or delete a pending value or a configuration that a systemd unit loads.
+      - What to do if the task would remove or empty a masked field, put a replaced password back, overwrite an activation or a rollback,
+        generate a field that was removed, or delete a pending value or a configuration that a systemd unit loads.
+      - If the replaced password is destroyed, or has left the history, any other password counts as that one.
       - V(refuse) fails and names the fields, in check mode too. V(accept) makes the change.
     type: str
     choices: [refuse, accept]
@@ -323,7 +324,7 @@ class ConfigChange:
             return {"version": 1, "changes": {**NO_CONFIG_CHANGES, "added": config_field_names(body)}}
         if self._refuses_loss and self.before["state"] == "present":
             preview = self._module.api.put(*self._address, body=body, dry_run=True)
-            require_no_loss(self._module, self._address, preview["changes"], body, HOW_TO_KEEP_VALUES)
+            require_no_loss(self._module, self._address, preview, body, HOW_TO_KEEP_VALUES)
             if dry_run:
                 return preview
         elif self._refuses_loss and self._application_exists:

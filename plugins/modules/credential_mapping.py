@@ -74,7 +74,8 @@ options:
     default: present
   data_loss:
     description:
-      - What to do if the task would remove or empty a masked credential, or overwrite a rollback or a change by the mapping's own user.
+      - What to do if the task would remove or empty a masked credential, put a replaced password back, or overwrite a rollback or a change by
+        the mapping's own user. If the replaced password is destroyed, or has left the history, any other password counts as that one.
       - V(refuse) fails and names the fields, in check mode too. V(accept) makes the change.
     type: str
     choices: [refuse, accept]
@@ -261,7 +262,7 @@ def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]
     address = ("applications", application, "mappings", principal)
     if module.params["data_loss"] == "refuse" and before["state"] == "present":
         preview = module.api.put(*address, body=body, dry_run=True)
-        require_no_loss(module, address, preview["changes"], body, "give all credentials with their present values, or leave the option out")
+        require_no_loss(module, address, preview, body, "give all credentials with their present values, or leave the option out")
         if module.check_mode:
             return preview
     return module.api.put(*address, body=body, dry_run=module.check_mode)

@@ -36,7 +36,7 @@ class Groups:
 
 
 def edge(host: Host, groups: Groups) -> App:
-    configs = ConfigRoutes(host.context, host.configs, host.config_writer)
+    configs = ConfigRoutes(host.context, host.configs, host.config_writer, host.history.find_former_values)
     routes = [*configs.routes(), *WatchRoutes(host.context).routes()]
     denials = DenialLog(host.audit, host.node.clock)
     return create_app(routes, groups, denials=denials, admit=host.authorizer.require_right_anywhere)

@@ -7,6 +7,7 @@ import sqlite3
 import uuid
 from collections.abc import Callable
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 from api_requests import CANARY
@@ -102,6 +103,46 @@ def test_mappings_have_the_same_commands(m1: Server) -> None:
     versions = json.loads(app.ssoctl("mapping history APP 'group:a b' --json")[0])["versions"]
     assert [each["state"] for each in versions] == ["current", "destroyed", "kept"]
     assert "also in version 3" in app.ssoctl("mapping destroy APP 'group:a b' --version 1 --yes")[1]
+
+
+def test_script_removes_a_masked_field_only_with_yes(app: App, tmp_path: Path) -> None:
+    (tmp_path / "host.json").write_text('{"host": "db2"}')
+    (tmp_path / "password.json").write_text('{"password": "new"}')
+    assert "required to remove password from APP/prod" in app.ssoctl(f"config put APP prod {tmp_path}/host.json", 2)[1]
+    assert app.values() == RIGHT
+    app.ssoctl(f"config put APP prod {tmp_path}/password.json")
+    app.ssoctl(f"config put APP prod {tmp_path}/host.json --yes")
+    assert app.values() == {"host": "db2"}
+
+
+@pytest.mark.parametrize("command", ["mapping put APP group:a --credentials {}/host.json", "mapping load APP {}/hosts.csv"])
+def test_script_removes_a_masked_credential_only_with_yes(m1: Server, tmp_path: Path, command: str) -> None:
+    app = App(m1, f"a{uuid.uuid4().hex}")
+    app.define(type="group")
+    app.call("PUT", "/mappings/group:a", {"external_id": "A", "credentials": RIGHT})
+    (tmp_path / "host.json").write_text('{"host": "db2"}')
+    (tmp_path / "hosts.csv").write_text("principal,external_id,host\ngroup:a,A,db2\n")
+    assert "required to remove password from" in app.ssoctl(command.format(tmp_path), 2)[1]
+    assert m1.ok("GET", f"/v1/applications/{app.name}/mappings/group:a")["fields"] == ["host", "password"]
+    app.ssoctl(f"{command.format(tmp_path)} --yes")
+    assert m1.ok("GET", f"/v1/applications/{app.name}/mappings/group:a")["fields"] == ["host"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "path", "member"), [("config_store", "config/prod", "properties"), ("group", "mappings/group:a", "credentials")]
+)
+def test_dry_run_names_a_replaced_password_that_would_come_back(m1: Server, kind: str, path: str, member: str) -> None:
+    app = App(m1, f"a{uuid.uuid4().hex}")
+    app.define(type=kind)
+
+    def put(host: str, password: str, query: str = "") -> object:
+        body = {member: {"host": host, "password": password}} | ({"external_id": "A"} if kind == "group" else {})
+        return m1.ok("PUT", f"/v1/applications/{app.name}/{path}{query}", body)["former_values"]
+
+    put("db1", "first")
+    put("db2", "second")
+    put("db3", "second")
+    assert [put("db1", each, "?dry_run=true") for each in ("first", "second", "third")] == [["password"], [], []]
 
 
 def test_application_rollback_takes_a_time_from_changes_and_fails_if_it_skips(app: App) -> None:

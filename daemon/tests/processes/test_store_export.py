@@ -243,7 +243,12 @@ def test_single_entry_can_be_restored_from_an_export(m1: Server) -> None:
     config, alice = exported["configs"][0], exported["mappings"][1]
     path, body = "/v1/applications/store/config/in.a", {"ciphertexts": config["ciphertexts"]}
     version = m1.ok("GET", path)["version"]
-    assert m1.ok("PUT", path, body) == {"version": version, "changes": {"added": [], "changed": [], "removed": []}, "new_dates": []}
+    assert m1.ok("PUT", path, body) == {
+        "former_values": [],
+        "version": version,
+        "changes": {"added": [], "changed": [], "removed": []},
+        "new_dates": [],
+    }
     m1.ok("PUT", path, {"properties": {"password": "another"}})
     assert m1.ok("PUT", path, body)["changes"] == {"added": ["host"], "changed": ["password"], "removed": []}
     assert m1.ok("GET", path + "?reveal=true")["properties"] == {"host": "h", "password": CANARY}

@@ -93,7 +93,7 @@ class FakeMappings:
         version = old["version"] + (existing is None or any(changes.values()))
         if not dry_run:
             self.state["mappings"][application, unquote(principal)] = {**new, "version": version}
-        return {**self.mapping_document(unquote(principal), {**new, "version": version}), "changes": changes}
+        return {**self.mapping_document(unquote(principal), {**new, "version": version}), "changes": changes, "former_values": []}
 
     def delete_mapping(self, application: str, principal: str, dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
         version = self.get_mapping(application, principal)["version"]

@@ -514,7 +514,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             version += 1
             if not dry_run:
                 self.state["configs"][application, name] = {"properties": dict(desired), "version": version}
-        return {"version": version, "changes": changes, "new_dates": []}
+        return {"version": version, "changes": changes, "new_dates": [], "former_values": []}
 
     def get_config_history(self, application: str, name: str, **_unused: t.Any) -> dict[str, t.Any]:
         return {"application": application, "name": name, "limits": NEW_APPLICATION["history"], "versions": []}

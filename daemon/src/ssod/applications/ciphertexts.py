@@ -1,12 +1,13 @@
 """Encrypts, decrypts and compares the values of a configuration or mapping, field by field."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Collection, Mapping
 from typing import NamedTuple
 
+from ssod.common.ports import Call
 from ssod.core.crypto import envelope
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource, draw_nonces
-from ssod.core.history import Changes, diff_fields
+from ssod.core.history import Changes, EntryKind, diff_fields
 from ssod.db.signing.tables import Plaintexts
 
 PlaceOfField = Callable[[str], CiphertextPlace]
@@ -22,6 +23,21 @@ class Ciphertexts(NamedTuple):
         return {
             field: keyring.decrypt(place(field), envelope.envelope_from_text(text)).decode() for field, text in self.texts.items()
         }
+
+
+class PlannedWrite(NamedTuple):
+    """A dry run has found that `values` would change the fields `changed`. Ciphertexts are bound to `place`."""
+
+    application: str
+    kind: EntryKind
+    name: str
+    values: Mapping[str, str] | Ciphertexts
+    place: PlaceOfField
+    changed: Collection[str]
+
+
+# Returns the masked fields that would get a value back which they have had before.
+FindFormerValues = Callable[[Call, PlannedWrite], Awaitable[list[str]]]
 
 
 def encrypt_fields(keyring: Keyring, place: PlaceOfField, values: Mapping[str, str], random: RandomBytesSource) -> dict[str, bytes]:

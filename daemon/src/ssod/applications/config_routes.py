@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Collection
+from functools import partial
 
 import msgspec
 
@@ -18,10 +19,11 @@ from ssod.api.route_spec import (
     QueryParameter,
 )
 from ssod.api.routing import RouteGroup, route
-from ssod.applications.ciphertexts import Ciphertexts
+from ssod.applications.ciphertexts import Ciphertexts, FindFormerValues, PlannedWrite
 from ssod.applications.config_reader import ConfigReader, ConfigResponse, DecryptedConfig
 from ssod.applications.config_writer import ConfigWriter
 from ssod.core.config_notes import ConfigNotes
+from ssod.core.crypto.places import config_place
 from ssod.core.durations import format_timestamp, format_unix_time
 from ssod.core.field_dates import fields_of_date_changes, parse_field_dates
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES, MAX_LONG_POLL_SECONDS, MAX_REQUEST_BODY_BYTES, OFFLINE_LONG_POLL_SECONDS
@@ -41,10 +43,11 @@ REVEAL_PARAMETER = QueryParameter("reveal", bool, "Every value, also of masked f
 
 
 class ConfigRoutes(ServiceBase, RouteGroup):
-    def __init__(self, context: ServiceContext, configs: ConfigReader, writer: ConfigWriter) -> None:
+    def __init__(self, context: ServiceContext, configs: ConfigReader, writer: ConfigWriter, find_former: FindFormerValues) -> None:
         super().__init__(context)
         self._configs = configs
         self._writer = writer
+        self._find_former = find_former
         self._feed = context.feed
 
     @route(
@@ -123,11 +126,19 @@ class ConfigRoutes(ServiceBase, RouteGroup):
             generate=body.generate,
             dates=parse_field_dates(body.expires),
         )
+        dry_run, former = request.query_flag("dry_run"), list[str]()
         version, changes, _unused, others, *_rest = await self._writer.put(
-            request.call, application, name, values or {}, options, dry_run=request.query_flag("dry_run")
+            request.call, application, name, values or {}, options, dry_run=dry_run
         )
-        field_changes = schemas.Changes(added=changes.added, changed=changes.changed, removed=changes.removed)
-        return schemas.ConfigWritten(version=version, changes=field_changes, new_dates=fields_of_date_changes(others))
+        if dry_run and values and changes.changed:
+            planned = PlannedWrite(application, "config", name, values, partial(config_place, application, name), changes.changed)
+            former = await self._find_former(request.call, planned)
+        return schemas.ConfigWritten(
+            version=version,
+            changes=schemas.Changes(added=changes.added, changed=changes.changed, removed=changes.removed),
+            new_dates=fields_of_date_changes(others),
+            former_values=former,
+        )
 
     @route(
         "DELETE",

@@ -1,7 +1,7 @@
 """Reads the history in the SSO database, and marks or destroys old versions."""
 
 import hashlib
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, Table, exists, func, select
@@ -168,6 +168,13 @@ class HistoryRepository(Repository):
                 return own, VersionDigests({}, 0)
             staged = entry._replace(name=entry.name + PENDING_SUFFIX)
             return own, _read_digests(connection, application, staged, with_namesakes=False)
+
+    def find_former_values(self, application: Application, entry: Entry, values: Mapping[str, str]) -> list[str]:
+        """The fields that have had these values in an old version."""
+        with self._database.read_only_connection() as connection:
+            versions = [content for _number, content in read_old_versions(connection, entry) if content is not None]
+        own = [each.values for each in versions if each.created_at == application.created_at]
+        return sorted(field for field, value in values.items() if any(each.get(field) == value for each in own))
 
     def list_changes(self, application: str | None, periods: Periods, until: int, limit: int) -> list[ChangeRecord]:
         """Up to `limit` changes in these periods and not after `until`, newest first."""

@@ -6,6 +6,7 @@ from functools import partial
 from typing import NamedTuple
 
 from ssod.access.authorizer import Permit
+from ssod.applications.ciphertexts import Ciphertexts, PlannedWrite
 from ssod.applications.config_reader import DecryptedConfig
 from ssod.applications.config_repository import config_not_found_error
 from ssod.applications.repository import require_expected_version
@@ -119,6 +120,21 @@ class HistoryService(ServiceBase):
         permit, application = await self._authorize(call, entry, "read history")
         permit.audit("read history", str(entry))
         return await self._read(permit, application, entry)
+
+    async def find_former_values(self, call: Call, planned: PlannedWrite) -> list[str]:
+        """The masked fields to which the write would give a value that they have had before."""
+        entry = Entry(planned.application, planned.kind, planned.name)
+        permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
+        masked = {field.name for field in application.fields if field.masked}.intersection(planned.changed)
+        if not masked:
+            return []
+        keyring, values = self._node.keyring_for_decryption(), planned.values
+        if isinstance(values, Ciphertexts):
+            values = values.decrypt(keyring, planned.place)
+        permit.audit("compare old versions", str(entry), keyring.current.id.hex())
+        return await self._executor(
+            self._repository.find_former_values, application, entry, {each: values[each] for each in masked}
+        )
 
     async def config_versions(self, call: Call, application_name: str, name: str) -> EntryHistory:
         """Like `history`, for all who may list configurations. Do not show them who has made a change."""

@@ -1,5 +1,6 @@
 """Routes for credential mappings, for a caller's own credentials, and for tickets."""
 
+from functools import partial
 from typing import Annotated
 
 import msgspec
@@ -8,7 +9,9 @@ from ssod.api.handler import Request
 from ssod.api.requests import MAX_ITEMS_PER_BATCH, Empty, LoadBody, MappingBody, OwnMappingBody, RedeemBody
 from ssod.api.route_spec import APPLICATION_ERRORS, DECRYPT_ERRORS, DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
+from ssod.applications.ciphertexts import FindFormerValues, PlannedWrite
 from ssod.applications.config_routes import ciphertexts_from_body
+from ssod.core.crypto.places import credential_place
 from ssod.core.durations import format_timestamp
 from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
 from ssod.db.records import Mapping
@@ -77,10 +80,13 @@ def _credentials_answer(decrypted: DecryptedCredentials) -> schemas.Credentials:
 class MappingRoutes(RouteGroup):
     """Credential mappings. Callers with the necessary role can write values, but only the owner of a value can read it."""
 
-    def __init__(self, mappings: MappingService, credentials: CredentialService, tickets: TicketService) -> None:
+    def __init__(
+        self, mappings: MappingService, credentials: CredentialService, tickets: TicketService, find_former: FindFormerValues
+    ) -> None:
         self._mappings = mappings
         self._credentials = credentials
         self._tickets = tickets
+        self._find_former = find_former
 
     @route(
         "GET",
@@ -140,15 +146,17 @@ class MappingRoutes(RouteGroup):
             disabled_by_administrator=body.disabled_by_administrator,
             credentials=body.credentials,
         )
+        dry_run = request.query_flag("dry_run")
+        ciphertexts = ciphertexts_from_body(request, body.ciphertexts, "credentials", body.credentials)
         result = await self._mappings.put(
-            request.call,
-            application,
-            spec,
-            body.if_version,
-            dry_run=request.query_flag("dry_run"),
-            ciphertexts=ciphertexts_from_body(request, body.ciphertexts, "credentials", body.credentials),
+            request.call, application, spec, body.if_version, dry_run=dry_run, ciphertexts=ciphertexts
         )
-        return _mapping_written_answer(result)
+        answer, values = _mapping_written_answer(result), ciphertexts or body.credentials
+        if dry_run and values and result.changes.changed:
+            place = partial(credential_place, application, principal)
+            planned = PlannedWrite(application, "mapping", result.mapping.principal, values, place, result.changes.changed)
+            return msgspec.structs.replace(answer, former_values=await self._find_former(request.call, planned))
+        return answer
 
     @route(
         "DELETE",

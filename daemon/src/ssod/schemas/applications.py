@@ -119,11 +119,14 @@ class Changes(ApiAnswer, frozen=True, kw_only=True):
 
 
 class ConfigWritten(ApiAnswer, frozen=True, kw_only=True):
-    """`new_dates` names the fields that keep their value, and get another date."""
+    """`new_dates` names the fields that keep their value, and get another date. In a dry run, `former_values` names the masked
+    fields that would get a value back which an old version has.
+    """
 
     version: int
     changes: Changes
     new_dates: list[str] = []
+    former_values: list[str] = []
 
 
 class UnitCredential(ApiAnswer, frozen=True, kw_only=True):

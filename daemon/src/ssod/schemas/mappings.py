@@ -27,7 +27,10 @@ class MappingChanges(Changes, frozen=True, kw_only=True):
 
 
 class MappingWritten(Mapping, frozen=True, kw_only=True):
+    """In a dry run, `former_values` names the masked fields that would get a value back which an old version has."""
+
     changes: MappingChanges
+    former_values: list[str] = []
 
 
 class Loaded(ApiAnswer, frozen=True, kw_only=True):

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import describe_overwrites
+from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import describe_overwrites, describe_returning_values
 from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
@@ -303,6 +303,29 @@ def test_task_goes_on_if_no_value_in_use_is_lost(rig: Rig, ssod: FakeSsod) -> No
     assert rig.run("application_config", **GATEWAY, **NEW_PASSWORD).changed
     set_history(ssod, {"fields": ["port"], "removed": ["port"]}, {"fields": ["port"]}, older_state="destroyed")
     assert rig.run("application_config", **GATEWAY, generate=["port"]).changed
+
+
+@pytest.mark.usefixtures("gateway")
+def test_task_does_not_put_a_replaced_password_back(rig: Rig, ssod: FakeSsod) -> None:
+    changes = {"added": [], "changed": ["password"], "removed": []}
+    ssod.overrides["PUT /v1/applications/payroll/config/gateway"] = {"version": 2, "changes": changes, "new_dates": [], "former_values": ["password"]}
+    assert "password would get a value back that somebody has replaced" in rig.run("application_config", **GATEWAY, **NEW_PASSWORD)["msg"]
+
+
+@pytest.mark.parametrize(
+    ("versions", "reason"),
+    [
+        ([(2, "current", "password"), (1, "kept", "password")], None),
+        ([(2, "current", "host"), (1, "kept", "password")], None),
+        ([(7, "current", "host")], None),  # the application keeps no history
+        ([(2, "current", "password"), (1, "destroyed", "password")], "the destroyed version 1"),
+        ([(12, "current", "host"), (11, "kept", "host")], "the history no longer shows"),
+        ([(12, "current", "host"), (11, "kept", "password")], "the history no longer shows"),
+    ],
+)
+def test_any_password_counts_as_the_replaced_one_if_that_is_gone(versions: list[tuple[int, str, str]], reason: str | None) -> None:
+    history = [{"version": number, "state": state, "written": {"fields": [field]}} for number, state, field in versions]
+    assert [str(reason) in each for each in describe_returning_values(history, ["password"], ())] == [True] * bool(reason)
 
 
 @pytest.mark.usefixtures("gateway")
