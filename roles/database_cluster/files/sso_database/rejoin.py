@@ -1,4 +1,4 @@
-"""Repairs this member's copy of the database so that it can follow the primary. It never starts or stops PostgreSQL."""
+"""Repairs this member's copy of the database so that it can follow the primary. It never starts PostgreSQL."""
 
 import contextlib
 import fcntl
@@ -63,6 +63,8 @@ def require_can_follow(postgres: Postgres, copy: Copy, primary: Primary) -> None
     if repair is not Repair.NOTHING:
         raise Failure(f"cannot follow the primary {primary.name}: {repair.value}")
     if postgres.install_histories(primary.lineage, copy.lineage.timeline):
+        # The next monitor would find the right files, and Pacemaker restarts nothing that has recovered before it got to it.
+        postgres.stop()
         raise Failure(f"cannot follow the primary {primary.name} before a restart: it waits for an abandoned timeline")
 
 

@@ -15,11 +15,11 @@ from typing import Any
 
 import pytest
 from postgres import binaries
-from sso_database.errors import NeedsNewCopy, Timeout
+from sso_database.errors import Failure, NeedsNewCopy, Timeout
 from sso_database.members import Members
 from sso_database.postgres import MARK, Postgres
 from sso_database.promotion import Candidate
-from sso_database.rejoin import rejoin
+from sso_database.rejoin import read_running_copy, rejoin, require_can_follow
 from sso_database.system import wait_until
 
 pytestmark = [pytest.mark.medium, pytest.mark.needs("postgres")]
@@ -138,6 +138,29 @@ def test_timeline_that_nobody_has_followed_is_skipped_and_set_aside() -> None:
         assert not leftover.exists(), "an interrupted copy takes the room for the next one"
         assert servers.start("b") == "primary: c; set aside, and clone"
         assert (servers.rows("b"), servers.postgres["b"].beside_data(".abandoned").exists()) == ({"acknowledged"}, True)
+
+
+def test_standby_that_waits_for_an_abandoned_timeline_stays_failed_until_its_restart() -> None:
+    """Pacemaker may run the monitor again before it acts on a failure. A success would make it forget the restart."""
+    with running_servers() as servers:
+        for name in "bc":
+            servers.disconnect(name, "a")
+        servers.postgres["a"].kill()
+        servers.promote("b", "bc")
+        servers.postgres["b"].kill()
+        standby, members = servers.postgres["c"], servers.members["c"]
+        shutil.copy(servers.postgres["b"].data / "pg_wal/00000002.history", standby.data / "pg_wal")  # all that it has got from b
+        servers.start("a")
+        servers.promote("a", "ac")
+        primary = members.find_primary(NAMES)
+        assert primary is not None
+        with pytest.raises(Failure, match="waits for an abandoned timeline"):
+            require_can_follow(standby, read_running_copy(standby, members.read_state("c")), primary)
+        assert not standby.is_running()
+
+        servers.connect("c", "a")
+        servers.start("c")
+        servers.write("a", "INSERT INTO rows VALUES ('acknowledged')")
 
 
 def test_old_primary_that_has_missed_the_election_acknowledges_nothing() -> None:
