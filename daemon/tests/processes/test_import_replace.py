@@ -246,3 +246,22 @@ def test_dry_run_checks_the_data_with_the_limits_in_the_file(m1: Server, tmp_pat
     m1.ok("PUT", STORE, DEFINITION | {"history": {"versions": 50}})
     ssoctl(m1, "export", "--output", tmp_path / "store.yml")
     assert ssoctl(m1, "import", tmp_path / "store.yml", "--replace", "--dry-run").returncode == 0
+
+
+def test_import_brings_no_deleted_mapping_and_no_destroyed_password_back(m1: Server, tmp_path: Path) -> None:
+    m1.ok("PUT", STORE + "/config/leaked", {"properties": {"password": CANARY}})
+    m1.ok("PUT", STORE + "/config/mistaken", {"properties": {"password": CANARY}})
+    assert ssoctl(m1, "export", "--output", tmp_path / "store.yml").returncode == 0
+    for path in (f"{ERP}/mappings/user:bob", f"{STORE}/config/leaked", f"{STORE}/config/mistaken"):
+        m1.ok("DELETE", path)
+    m1.ok("POST", STORE + "/config/leaked/destroy", {"versions": [1]})
+
+    def names() -> list[str]:
+        configs, mappings = m1.ok("GET", STORE + "/config")["configs"], m1.ok("GET", ERP + "/mappings")["mappings"]
+        return [each["name"] for each in configs] + [each["principal"] for each in mappings]
+
+    done = ssoctl(m1, "import", tmp_path / "store.yml")
+    assert (done.returncode, names()) == (1, ["db", "mistaken", "user:ann"])
+    assert "ssoctl mapping undelete erp user:bob" in done.stderr and "store/leaked: it is deleted now" in done.stderr
+    assert ssoctl(m1, "import", tmp_path / "store.yml", "--with-rights").returncode == 0
+    assert names() == ["db", "leaked", "mistaken", "user:ann", "user:bob"]

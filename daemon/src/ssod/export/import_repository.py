@@ -22,7 +22,7 @@ from ssod.core.history import UNKNOWN_AUTHOR, Author, EntryKind
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_applications
-from ssod.db.bulk import is_any_pair
+from ssod.db.bulk import is_any_pair, where_any_pair
 from ssod.db.changes import Change
 from ssod.db.database import Repository
 from ssod.db.entries import value_table
@@ -135,6 +135,23 @@ class ImportRepository(Repository):
         with self._database.read_only_connection() as connection:
             stored = read_applications(connection, names)
             return stored, find_used_names(connection, set(names) - {each.name for each in stored})
+
+    def find_withdrawn(self, imported: StoreRows, existing: StoreRows) -> set[tuple[EntryKind, str, str]]:
+        """The missing mappings that somebody has deleted, and the missing configurations with a destroyed version."""
+
+        def list_keys(rows: StoreRows, kind: EntryKind) -> set[Key]:
+            if kind == "config":
+                return {(each.application, each.name) for each in rows.configs}
+            return {(each.application, each.sealed.mapping.principal) for each in rows.mappings}
+
+        found, columns = set[tuple[EntryKind, str, str]](), t.history.c
+        with index_scan_transaction(self._database) as connection:
+            for kind, action in zip(_ENTRY_KINDS, ("destroy", "delete"), strict=True):
+                if missing := list_keys(imported, kind) - list_keys(existing, kind):
+                    query = select(columns.application, columns.name).filter_by(kind=kind, action=action)
+                    rows = connection.execute(where_any_pair(connection, query, columns.application, columns.name, missing))
+                    found.update((kind, application, name) for application, name in rows)
+        return found
 
     def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
         """The principal to which each of these accounts belongs. Use this only if an account may belong to only one principal."""

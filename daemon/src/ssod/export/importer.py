@@ -76,7 +76,7 @@ class StoreImporter(ServiceBase):
         conditions += await self._account_conflicts(imported, applications)
         limiter = ImportLimiter(existing, deleted)
         if not with_rights:
-            imported = limiter.limit(imported)
+            imported = limiter.limit(imported, await self._executor(self._repository.find_withdrawn, imported, existing))
         keyring = self._node.keyring_for_decryption() if _has_encrypted_values(imported, existing) else None
         comparison = ImportComparison(existing, keyring, conditions)
         await comparison.compare(imported)
