@@ -32,7 +32,7 @@ options:
     description: The full path of the file that the template becomes.
     type: str
   owner:
-    description: The owner of the file. By default root.
+    description: The owner of the file. By default root. If the file exists and others can read it, name its permissions.
     type: str
   group:
     description: The group of the file. By default the primary group of its owner.

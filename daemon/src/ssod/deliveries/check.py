@@ -5,6 +5,7 @@ It reads only the values of deliveries that are new, and pending values.
 
 import os
 import shutil
+import stat
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from fnmatch import fnmatchcase
@@ -143,6 +144,20 @@ def _find_limits(delivery: Delivery) -> Iterator[str]:
         yield "the file is in memory. After a boot, it is missing until an SSO server answers"
 
 
+def _describe_other_readers(delivery: Delivery) -> str:
+    """The permissions that the defaults would take from an existing file. A restart would notice that, and bring the file back."""
+    has_defaults = (delivery.owner, delivery.group, int(delivery.mode, 8)) == ("root", "", 0o600)
+    if not has_defaults or (delivery.action and delivery.action.verb == "restart") or not os.path.isfile(delivery.dest):
+        return ""
+    status = os.stat(delivery.dest)
+    has_readers = status.st_uid != 0 or status.st_mode & stat.S_IROTH or (status.st_gid != 0 and status.st_mode & stat.S_IRGRP)
+    return (
+        f"the owner {status.st_uid}, the group {status.st_gid} and the mode {stat.S_IMODE(status.st_mode):04o}"
+        if has_readers
+        else ""
+    )
+
+
 def _check_place(delivery: Delivery) -> Iterator[str]:
     if delivery.unit.endswith((".timer", ".target", ".path")):
         yield f"{delivery.unit} starts no process, so it loads no credential. Next: name the service in `unit`"
@@ -150,6 +165,11 @@ def _check_place(delivery: Delivery) -> Iterator[str]:
         yield "this is a symbolic link, and its target would keep the old value. Next: write the target in `dest`, or remove the link"
     elif os.path.isdir(delivery.dest):
         yield "this is a directory. Next: write the full path of a file in `dest`"
+    elif present := _describe_other_readers(delivery):
+        yield (
+            f"the file has {present}, and by default only root could read the new one. Next: write `owner`, `group` and `mode`."
+            " For root alone, write group: root"
+        )
     if delivery.action is None:
         return
     unit, dest = delivery.action.unit, PurePath(delivery.dest.replace("/var/run/", "/run/", 1))

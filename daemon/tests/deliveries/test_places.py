@@ -1,9 +1,9 @@
-"""Places that a unit treats in a special way: it deletes its RuntimeDirectory=, and reads its EnvironmentFile= only at a start."""
+"""Places in which a delivered file would not reach its program."""
 
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Literal
+from typing import Any, Literal
 
 import pytest
 
@@ -38,3 +38,14 @@ def test_reload_misses_an_environment_file(
     monkeypatch.setenv("PATH", str(tmp_path))
     delivery = Delivery(dest, ("@sso(a/b/c)",), dest, action=UnitAction(verb, "app.service"))
     assert any("EnvironmentFile=" in each for each in find_warnings(delivery)) == is_missed
+
+
+@pytest.mark.parametrize(
+    ("options", "is_refused"), [({}, True), ({"group": "root"}, False), ({"owner": "nobody"}, False), ({"mode": "0644"}, False)]
+)
+def test_defaults_take_no_file_away_from_its_readers(tmp_path: Path, options: dict[str, Any], is_refused: bool) -> None:
+    delivery = Delivery("app.conf", ("@sso(a/b/c)",), str(tmp_path / "app.conf"), **options)
+    assert not any("only root" in each for each in find_warnings(delivery))
+    (tmp_path / "app.conf").touch()
+    (tmp_path / "app.conf").chmod(0o644)
+    assert any("the mode 0644, and by default only root" in each for each in find_warnings(delivery)) == is_refused
