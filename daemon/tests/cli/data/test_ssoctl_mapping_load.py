@@ -269,6 +269,13 @@ def test_readers_return_mappings_or_a_line_error_for_any_input(content: bytes | 
         assert raised.line >= 1
 
 
+@pytest.mark.parametrize("password", ["correct horse # 1", "correct horse #"])
+def test_yaml_reader_cuts_no_password_at_a_comment(password: str) -> None:
+    with pytest.raises(InputLineError) as refusal:
+        read(f"- principal: user:a\n  external_id: A\n  credentials:\n    password: {password}\n", MappingFileFormat.YAML)
+    assert (refusal.value.line, "ends before a #" in refusal.value.message) == (4, True)
+
+
 class Store:
     """Answers requests to load mappings, and records them."""
 

@@ -51,7 +51,10 @@ def _read_credential_mapping(reader: YamlEventReader, start: Event) -> dict[str,
 def _read_yaml_credentials(reader: YamlEventReader, start: Event) -> dict[str, str] | None:
     if isinstance(start, ScalarEvent) and reader.resolve_tag(start) == YamlTag.NULL:
         return None
-    return {key: _read_yaml_scalar(reader, value, key) for key, value in _read_yaml_key_values(reader, start, "credentials")}
+    return {
+        key: _read_yaml_scalar(reader, value, key, is_secret=True)
+        for key, value in _read_yaml_key_values(reader, start, "credentials")
+    }
 
 
 def _read_yaml_key_values(reader: YamlEventReader, start: Event, subject: str) -> Iterator[tuple[str, Event]]:
@@ -67,11 +70,13 @@ def _read_yaml_key_values(reader: YamlEventReader, start: Event, subject: str) -
         yield key, reader.next()
 
 
-def _read_yaml_scalar(reader: YamlEventReader, event: Event, subject: str, *, is_number: bool = False) -> str:
+def _read_yaml_scalar(
+    reader: YamlEventReader, event: Event, subject: str, *, is_number: bool = False, is_secret: bool = False
+) -> str:
     problem = (
         _find_scalar_type_problem(reader, event, is_number=is_number)
         or (reader.is_json and _find_json_problem(reader, event, is_key=subject == "a name"))
-        or reader.find_quoting_mistake(event, is_line=subject == "external_id")
+        or reader.find_quoting_mistake(event, is_line=subject == "external_id", is_secret=is_secret)
     )
     if problem:
         raise InputLineError(event_line_number(event), f"{subject} {problem}")

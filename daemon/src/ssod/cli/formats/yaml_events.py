@@ -38,6 +38,8 @@ _UNICODE_LINE_BREAK = re.compile("\x85|[ \t][\u2028\u2029]|[\u2028\u2029][ \t]")
 # A comment that may be a part of the value, as in `password: abc #1`. Real comments have a space after the #, or are the mark
 # `#gitleaks:allow`, which a scanner for secrets reads.
 _ACCIDENTAL_YAML_COMMENT = re.compile(r"[ \t]+#(?!gitleaks:allow)[^\s#]")
+# After a password, even a comment with a space may be a part of it.
+_COMMENT_AFTER_SECRET = re.compile(r"[ \t]+#(?!gitleaks:allow)")
 # What libyaml says about unquoted or badly quoted values, and the fix.
 _QUOTING_HINT_BY_YAML_ERROR = {
     "found unknown escape character": r"; in double quotes, write \\ for a backslash",
@@ -118,12 +120,13 @@ class YamlEventReader:
     def construct_scalar(self, scalar: Event, tag: str) -> object:
         return self._loader.yaml_constructors[tag](self._loader, yaml.ScalarNode(tag, scalar.value))
 
-    def find_quoting_mistake(self, scalar: Event, *, is_line: bool = False) -> str | None:
+    def find_quoting_mistake(self, scalar: Event, *, is_line: bool = False, is_secret: bool = False) -> str | None:
         """Why the text that YAML has read probably differs from what the author meant. None if there is no sign of that."""
         is_unquoted = scalar.implicit[0]
         if has_bare_yaml_tag(scalar):
             return UNQUOTED_YAML_TAG_MESSAGE
-        if is_unquoted and self.source.matches_at(scalar.end_mark.index, _ACCIDENTAL_YAML_COMMENT):
+        comment = _COMMENT_AFTER_SECRET if is_secret else _ACCIDENTAL_YAML_COMMENT
+        if is_unquoted and self.source.matches_at(scalar.end_mark.index, comment):
             return "ends before a #, which begins a comment in YAML: put it in quotes"
         if is_unquoted and has_curly_quotes(scalar.value):
             return "is in curly quotes, which become a part of it: use plain quotes"
