@@ -14,13 +14,19 @@ breaking_changes:
     configuration whose password was changed, or overwrites what a mapping's own user has set. If you mean it, add ``data_loss: accept``.
   - >-
     application_config, credential_mapping - the task fails before it puts a replaced password back. It also fails for any other password if the
-    replaced one is destroyed, or has left the history. Correct the password in the task. If you mean it, add ``data_loss: accept``.
+    history has a destroyed version, or no longer shows the last change. Correct the password in the task. If you mean it, add ``data_loss: accept``.
   - >-
     In a script, ``ssoctl config put``, ``mapping put`` and ``mapping load`` refuse to remove a masked field. Give all fields, or add ``--yes``.
   - >-
     A new delivery of a unit's ``EnvironmentFile=`` refuses ``reload``, with which the unit kept the old value. Write ``restart``.
   - >-
     With an event listener, ``rotate_ca.yml`` stops before each step that would cut it off. Do what the message says, and repeat the step.
+  - >-
+    An import leaves out a deleted mapping, and a deleted configuration with a destroyed version. To get them back, add ``--with-rights``.
+  - >-
+    A new delivery without ``restart`` refuses to take an existing file away from its readers by default. Write ``owner``, ``group`` and ``mode``.
+  - >-
+    ``ssoctl mapping load`` refuses a comment after an unquoted credential in YAML, because it may be a part of the password. Add quotes.
   - >-
     A rollback keeps a later mapping that is disabled, and a later configuration or field whose password a target may have. Delete those yourself.
   - >-

@@ -49,11 +49,12 @@ def describe_returning_values(versions: t.Sequence[Fields], fields: t.Iterable[s
     sentences = []
     for field in fields:
         index = _find_last_write(versions, field)
-        replaced = versions[index + 1 : index + 2] if index is not None else []
+        replaced = versions[index + 1 :] if index is not None else []
+        destroyed = [each["version"] for each in replaced if each["state"] == "destroyed"]
         if field in former_values:
             sentences.append(f"{field} would get a value back that somebody has replaced")
-        elif replaced and replaced[0]["state"] == "destroyed":
-            sentences.append(f"{field} could get the value of the destroyed version {replaced[0]['version']} back")
+        elif destroyed:
+            sentences.append(f"{field} could get the value of the destroyed version {destroyed[0]} back")
         elif len(versions) > 1 and not replaced and versions[-1]["version"] > 1:
             sentences.append(f"{field} could get an old value back: the history no longer shows what its present value has replaced")
     return sentences

@@ -89,7 +89,8 @@ options:
     description:
       - What to do if the task would remove or empty a masked field, put a replaced password back, overwrite an activation or a rollback,
         generate a field that was removed, or delete a pending value or a configuration that a systemd unit loads.
-      - If the replaced password is destroyed, or has left the history, any other password counts as that one.
+      - The server knows the replaced passwords that are in the history. If the history has a destroyed version, or no longer shows the last
+        change of the password, the task refuses every other password.
       - V(refuse) fails and names the fields, in check mode too. V(accept) makes the change.
     type: str
     choices: [refuse, accept]

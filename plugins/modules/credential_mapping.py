@@ -75,7 +75,9 @@ options:
   data_loss:
     description:
       - What to do if the task would remove or empty a masked credential, put a replaced password back, or overwrite a rollback or a change by
-        the mapping's own user. If the replaced password is destroyed, or has left the history, any other password counts as that one.
+        the mapping's own user.
+      - The server knows the replaced passwords that are in the history. If the history has a destroyed version, or no longer shows the last
+        change of the password, the task refuses every other password.
       - V(refuse) fails and names the fields, in check mode too. V(accept) makes the change.
     type: str
     choices: [refuse, accept]

@@ -319,6 +319,7 @@ def test_task_does_not_put_a_replaced_password_back(rig: Rig, ssod: FakeSsod) ->
         ([(2, "current", "host"), (1, "kept", "password")], None),
         ([(7, "current", "host")], None),  # the application keeps no history
         ([(2, "current", "password"), (1, "destroyed", "password")], "the destroyed version 1"),
+        ([(3, "current", "password"), (2, "kept", "password"), (1, "destroyed", "password")], "the destroyed version 1"),
         ([(12, "current", "host"), (11, "kept", "host")], "the history no longer shows"),
         ([(12, "current", "host"), (11, "kept", "password")], "the history no longer shows"),
     ],
