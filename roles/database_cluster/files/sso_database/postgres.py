@@ -183,24 +183,6 @@ class Postgres:
             is_fresh=not any(name.isdigit() and int(name) >= FIRST_USER_OBJECT for name in objects),
         )
 
-    def discard_wal_outside(self, lineage: Lineage, timeline: int) -> None:
-        """Remove the WAL past the points where `lineage` has left `timeline` and the later ones. It was never acknowledged.
-
-        PostgreSQL would replay it at its start. The files of the copy must not depend on it.
-        """
-        for fork in (each for each in lineage.forks if each.timeline >= timeline):
-            for path in (self.data / "pg_wal").glob(f"{fork.timeline:08X}" + "[0-9A-F]" * 16):
-                size = path.stat().st_size
-                kept = fork.position - (int(path.name[8:16], 16) << 32) - int(path.name[16:], 16) * size
-                if kept <= 0:
-                    remove_durably(path)
-                elif kept < size:
-                    with path.open("r+b") as file:
-                        file.seek(kept)
-                        file.write(bytes(size - kept))
-                        file.flush()
-                        os.fsync(file.fileno())
-
     def install_histories(self, lineage: Lineage, after: int) -> bool:
         """Make a copy on the timeline `after` follow `lineage`. Returns whether it had the history of another timeline."""
         was_misled = False

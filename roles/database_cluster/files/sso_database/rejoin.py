@@ -13,6 +13,7 @@ from .errors import Failure, NeedsNewCopy
 from .members import Members
 from .postgres import Postgres
 from .system import remove_durably, run, write_durably
+from .wal import prepare_wal
 
 
 def rejoin(members: Members, online: Iterable[str], *, may_clone: bool) -> str:
@@ -28,7 +29,7 @@ def rejoin(members: Members, online: Iterable[str], *, may_clone: bool) -> str:
         copy, primary = postgres.read_copy(), members.find_primary(online)
         if primary is None:
             require_usable_alone(copy)
-            postgres.discard_wal_outside(postgres.remove_unreachable_histories(copy), copy.lineage.timeline)
+            prepare_wal(postgres.data / "pg_wal", postgres.remove_unreachable_histories(copy), copy.lineage.timeline)
             return "primary: none; nothing"
         repair = choose_repair(copy, primary, shutil.disk_usage(postgres.data.parent).free)
         remove_durably(postgres.settings_file("alone"))  # another member is the primary, so a person has given up what only this one had
@@ -44,7 +45,7 @@ def rejoin(members: Members, online: Iterable[str], *, may_clone: bool) -> str:
                 raise NeedsNewCopy(f"this copy cannot follow the primary {primary.name}")
             _clone(members, primary, keeps_old=repair is Repair.SET_ASIDE)
         timeline = postgres.read_copy().lineage.timeline
-        postgres.discard_wal_outside(primary.lineage, timeline)
+        prepare_wal(postgres.data / "pg_wal", primary.lineage, timeline)
         postgres.install_histories(primary.lineage, timeline)
         return f"primary: {primary.name}; {repair.value}"
 

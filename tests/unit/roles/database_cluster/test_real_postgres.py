@@ -193,6 +193,26 @@ def test_standby_does_not_replay_its_own_wal_past_the_end_of_its_timeline() -> N
         assert wait_until(lambda: servers.rows("c") == {"acknowledged"}, LIMIT)
 
 
+def test_standby_that_was_cut_off_while_it_changed_its_timeline_starts_with_all_writes() -> None:
+    """On a new timeline, a standby receives the present segment again from its beginning. PostgreSQL prefers that file, however short it is."""
+    with running_servers() as servers:
+        servers.disconnect("b", "a")
+        servers.write("a", "SELECT pg_switch_wal()")
+        servers.write("a", "INSERT INTO rows SELECT 'acknowledged' FROM generate_series(1, 2000)")
+        servers.disconnect("c", "a")
+        servers.postgres["a"].kill()
+        servers.promote("b", "bc")
+        for name in "bc":
+            servers.postgres[name].kill()
+        source, target = (servers.postgres[name].data / "pg_wal" for name in "bc")
+        segment = min(source.glob("00000002" + "?" * 16))
+        shutil.copy(source / "00000002.history", target)
+        (target / segment.name).write_bytes(segment.read_bytes()[: 4 * 8192].ljust(segment.stat().st_size, b"\0"))
+        servers.start("c")
+        assert wait_until(lambda: servers.members["c"].read_state("c").is_settled, LIMIT)
+        assert servers.rows("c") == {"acknowledged"}
+
+
 def test_frozen_primary_is_stopped() -> None:
     with running_servers() as servers:
         primary = servers.postgres["a"]
