@@ -10,8 +10,8 @@ from collections.abc import Mapping
 
 _WORD = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+")
 # These also count inside a word, as in `dbpassword`.
-_SECRET_PART = re.compile(r"passw|passphrase|passcode|secret|token|credential|private|webhook|(?<!by)pass$|pwd$|keys?$|key(tab|store)")
-_SECRET_WORDS = frozenset({"pw", "pin", "psk", "dsn", "pem", "seed", "salt", "pepper", "otp", "totp", "hmac", "jwt", "bearer", "cookie"})
+_SECRET_PART = re.compile(r"passw|passphrase|passcode|secret|token|credential|(?<!by)pass$|pwd$|keys?$|key(tab|store)")
+_SECRET_WORDS = frozenset({"pw", "pin", "psk", "dsn", "pem", "seed", "salt", "otp", "totp", "jwt", "private", "webhook"})
 # These usually have a password in them.
 _CONNECTION = re.compile(r"conn(ection)?str|(database|db|redis|amqp|broker|mongo|postgres(ql)?|mysql|smtp|proxy)ur[il]")
 
