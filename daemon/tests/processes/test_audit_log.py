@@ -96,4 +96,5 @@ def test_dry_runs_that_compare_values_are_in_the_audit_log(fleet: Callable[..., 
         assert m1.ok("PUT", path + "?dry_run=true", {"properties": {"password": guess}})["changes"]["changed"] == changed
     lines = [json.loads(line) for line in m1.audit.read_bytes().splitlines()[before:]]
     key_id = m1.status()["key_id"]
-    assert [(line["act"], line["subject"], line["key_id"]) for line in lines] == [("compare configuration", "app/in", key_id)] * 2
+    acts = ("compare configuration", "compare old versions", "compare configuration")
+    assert [(line["act"], line["subject"], line["key_id"]) for line in lines] == [(act, "app/in", key_id) for act in acts]
