@@ -141,7 +141,8 @@ def load(  # noqa: PLR0913  the parameters are the flags
 def _find_removals(client: SsodClient, application: str, entries: Iterable[MappingEntry], fields: set[str]) -> list[str]:
     """Each row replaces all credentials of a mapping, even if it has only a new password."""
     removed: set[str] = set()
-    partial = (each for each in _until_wrong_line(entries) if fields.difference(each.mapping.get("credentials") or fields))
+    replacing = (each for each in _until_wrong_line(entries) if each.mapping.get("credentials") is not None)
+    partial = (each for each in replacing if fields.difference(each.mapping["credentials"]))
     for batch in _batch_mappings(partial):
         path, body = api_path("applications", application, "mappings", "load"), {"mappings": [each.mapping for each in batch]}
         with suppress(ProblemError):  # the real load reports the same refusal later, with the line number
