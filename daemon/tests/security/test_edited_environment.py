@@ -21,6 +21,7 @@ from edited_database import (
     reported_rows,
     running_scene,
     sql,
+    wait_for_report,
 )
 from environment_edits import LEDGER_EDITS, SWITCH_EDITS
 from pki import Authority
@@ -211,7 +212,8 @@ def test_restored_database_brings_back_no_right_and_the_repair_accepts_only_its_
         forged.apply(database)
     for server in scene.fleet.servers:
         assert (working(server), old_password(server)) == ([], False)
-        assert {app.row, f"config {app.name}/in", forged.row} <= reported_rows(server).keys()
+        assert {app.row, forged.row} <= reported_rows(server).keys()
+        wait_for_report(server, f"config {app.name}/in")  # the server may have answered with the new password from its cache
 
     m1.ok("POST", "/v1/master/repair", {"newer_rows": "keep"})
     scene.show_everywhere(old_password)
