@@ -11,6 +11,7 @@ import errno
 import json
 import os
 import re
+import sys
 import typing as t
 from urllib.parse import quote
 
@@ -93,21 +94,26 @@ def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence
 
 
 def judge_readers(
-    *, readers: t.Mapping[str, t.Sequence[str]], has_accounts: bool, accepted: t.Sequence[str], units: t.Sequence[str] = ()
+    *, readers: t.Mapping[str, t.Sequence[str]], has_accounts: bool, accepted: t.Sequence[str], units: t.Sequence[str] = (), is_pending: bool = False
 ) -> dict[str, list[str]]:
     """The `errors` and `warnings` about the readers that the run cannot ask: certificates from `find_readers`, and `units` with a grant."""
     refused = [name for name in readers["absent"] if has_accounts and name not in map(str.lower, accepted)]
     unchecked = [name for name in (*readers["absent"], *readers["programs"]) if name not in refused]
     errors = [f"{name} may read the value and use the other account, but is neither in this inventory nor a known program" for name in refused]
-    refused_units = [unit for unit in units if has_accounts and unit not in accepted]
+    # With one account and a pending value, the target may have changed already. Then nothing may delay the end of the change.
+    refused_units = [unit for unit in units if (has_accounts or not is_pending) and unit not in accepted]
     option = f"-e sso_unchecked_hosts={','.join([*accepted, *refused, *refused_units])}"
     if refused:
         errors.append(f"Next: add its inventory with -i, or take its right away. If it has no such delivery, add {option}")
-    if refused_units:
-        errors += [f"{unit} loads the value through a grant, and keeps its account until it restarts" for unit in refused_units]
+    errors += [f"{unit} loads the value through a grant, and keeps the old one until it restarts" for unit in refused_units]
+    if refused_units and has_accounts:
         errors.append(f"Next: restart each such unit on every server where it has run since before the last change. Then add {option}")
-    warnings = [f"these certificates may read the value, and this run cannot check whether they follow the change: {', '.join(unchecked)}"]
-    return {"errors": errors, "warnings": warnings if unchecked else []}
+    elif refused_units:
+        errors.append(f"Next: add {option}, and restart each such unit on every server right after the run")
+    warnings = [f"these certificates may read the value, and this run cannot check whether they follow the change: {', '.join(unchecked)}"] if unchecked else []
+    if units and not has_accounts:
+        warnings.append(f"right after this run, restart these units, which cannot log in with their old password: {', '.join(units)}")
+    return {"errors": errors, "warnings": warnings}
 
 
 def _has_no_deliveries(result: Result) -> bool:
@@ -178,8 +184,19 @@ def judge_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -
             warnings.append(f"{host} was not seen to get the new value of {entry}: {_describe_silence(result)}")
         for each in _find_unfinished(status, entry, version) if status else ():
             line = f"{host}: {each['name']} is {each['state']}" + (f" ({each['detail']})" if each["detail"] else "")
-            (errors if each["state"] in LOCKED_OUT_STATES or each.get("units_down") else warnings).append(line)
+            (errors if each["state"] in LOCKED_OUT_STATES or each.get("units_down") or not status["is_running"] else warnings).append(line)
     return {"errors": errors and [*errors, "Next: docs/runbooks/delivery-failed.md. Do not roll the value back: the target has it"], "warnings": warnings}
+
+
+def stopped_service_errors(*, results: t.Sequence[Result], entry: str, accepted: t.Sequence[str]) -> list[str]:
+    """From the results of `ssoctl deliver status --json` before a change."""
+    statuses = {each["_sso_password_host"]: _read_status(each) for each in results}
+    errors = [
+        f"{host} would keep the old value, because its service holdfast-deliver is stopped"
+        for host, status in statuses.items()
+        if status and not status["is_running"] and host.lower() not in map(str.lower, accepted) and _find_unfinished(status, entry, sys.maxsize)
+    ]
+    return errors and [*errors, "Next: start the service, or add -e sso_unchecked_hosts=HOST. Then run this with -e sso_resume=true"]
 
 
 def list_stuck_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -> list[str]:

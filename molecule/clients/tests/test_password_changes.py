@@ -147,7 +147,11 @@ def test_value_that_does_not_fit_a_delivery_never_reaches_the_target(env: Enviro
         text = env.run_failing_playbook("change_password", *target.arguments(), *rule, "-i", str(deliver(""))).text
         assert "has not changed the target" in text and "web1: /etc/orders.conf: the value of orders/postgresql/password does not fit" in text
         assert (target.stored()["current"], target.working()) == (before["current"], ["current"])
-        env.run_playbook("change_password", *target.arguments(resume=True), "-i", str(deliver("|raw")))
+        resumed = (*target.arguments(resume=True), "-i", str(deliver("|raw")))
+        env.ssh("web1", "systemctl stop holdfast-deliver")
+        assert "web1 would keep the old value" in env.run_failing_playbook("change_password", *resumed).text
+        env.ssh("web1", "systemctl start holdfast-deliver")
+        env.run_playbook("change_password", *resumed)
         assert env.ssh("web1", "cat /etc/orders.conf") == f"password = {target.stored()['current']['password']}\n"
         text = env.run_failing_playbook("change_password", *target.arguments(), "-i", str(deliver("|raw", validate="grep -q [#$] %s"))).text
         assert "these hosts do not work with it" in text and "web1: /etc/orders.conf is failed" in text

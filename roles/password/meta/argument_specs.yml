@@ -34,7 +34,7 @@ argument_specs:
       sso_unchecked_hosts:
         description:
           - With O(sso_accounts), the hosts that may read the value, and that need not answer or be in the inventory. They can be locked out.
-          - Also the units that load the value through a grant, and that you have restarted since the last change.
+          - Also the hosts whose deliveries are stopped, and the units that load the value through a grant. You restart those yourself.
         type: list
         elements: str
         default: []

@@ -29,8 +29,10 @@
 
 - name: Refuse a value that would lock a host out
   holdfast.sso.refuse:
-    heading: "this run has not changed the target, because the new value of {{ sso_entry }} does not fit. It stays pending"
-    reasons: "{{ _sso_password_verdict.errors }}"
+    heading: "this run has not changed the target, because a host could not take the new value of {{ sso_entry }}. It stays pending"
+    reasons: >-
+      {{ _sso_password_verdict.errors + '_password.stopped_service_errors' | holdfast.sso._decide(
+           results=__sso_password_before.results | default([]), entry=sso_entry, accepted=_sso_password_unchecked) }}
     warnings: >-
       {{ _sso_password_verdict.warnings + '_password.list_stuck_deliveries' | holdfast.sso._decide(
            results=__sso_password_before.results | default([]), entry=sso_entry, version=_sso_password_plan.version) }}

@@ -38,7 +38,8 @@
   vars:
     _sso_password_verdict: >-
       {{ '_password.judge_readers' | holdfast.sso._decide(
-           readers=_sso_password_readers, has_accounts=_sso_password_accounts is truthy, accepted=_sso_password_unchecked, units=_sso_password_plan.units) }}
+           readers=_sso_password_readers, has_accounts=_sso_password_accounts is truthy, accepted=_sso_password_unchecked, units=_sso_password_plan.units,
+           is_pending=_sso_password_plan.is_pending) }}
   when: not _sso_password_discards
 
 - name: Change the password

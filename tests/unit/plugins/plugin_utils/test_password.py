@@ -125,8 +125,23 @@ def test_unit_with_a_grant_may_still_use_the_other_account() -> None:
     grants = {"readers": {"absent": [], "programs": []}, "units": ["Job.service", "web@.service"]}
     errors = _password.judge_readers(**grants, has_accounts=True, accepted=["Job.service"])["errors"]
     assert [errors[0].split()[0], errors[1].split()[-1]] == ["web@.service", "sso_unchecked_hosts=Job.service,web@.service"]
-    for has_accounts, accepted in ((True, grants["units"]), (False, [])):
-        assert _password.judge_readers(**grants, has_accounts=has_accounts, accepted=accepted)["errors"] == []
+    assert _password.judge_readers(**grants, has_accounts=True, accepted=grants["units"]) == {"errors": [], "warnings": []}
+
+
+def test_unit_with_a_grant_stops_a_change_of_one_account_unless_it_has_begun() -> None:
+    grant = {"readers": {"absent": [], "programs": []}, "units": ["job.service"], "has_accounts": False}
+    assert "add -e sso_unchecked_hosts=job.service, and restart" in _password.judge_readers(**grant, accepted=[])["errors"][-1]
+    for verdict in (_password.judge_readers(**grant, accepted=["job.service"]), _password.judge_readers(**grant, accepted=[], is_pending=True)):
+        assert (verdict["errors"], verdict["warnings"][0].rpartition(": ")[2]) == ([], "job.service")
+
+
+def test_stopped_deliveries_stop_a_change_and_fail_it_afterwards() -> None:
+    deliveries = [{"name": "/a", "state": "current", "versions": {"a/db": 1}, "detail": ""}]
+    results = [{"_sso_password_host": "web1", "stdout": json.dumps({"is_running": False, "deliveries": deliveries})}]
+    assert _password.stopped_service_errors(results=results, entry="a/db", accepted=[])[0].startswith("web1 would keep the old value")
+    for entry, accepted in (("a/db", ["web1"]), ("b/db", [])):
+        assert _password.stopped_service_errors(results=results, entry=entry, accepted=accepted) == []
+    assert _password.judge_deliveries(results=results, entry="a/db", version=2)["errors"]
 
 
 def test_every_certificate_may_be_a_hosts_if_the_ca_belongs_to_another_user(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
