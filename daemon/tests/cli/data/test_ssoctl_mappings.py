@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from fake_ssod import FakeSsod, ok, problem
 from ssoctl_harness import Ssoctl, run_in_terminal
-from ssoctl_samples import KEY, MAPPING
+from ssoctl_samples import APPLICATION, KEY, MAPPING
 
 CANARY = "canary-77ab-secret"
 BASE = "/v1/applications/billing"
@@ -110,6 +110,14 @@ def test_put_names_the_credentials_that_are_not_text(mapping_ssod: FakeSsod, sso
     result = ssoctl("mapping", "put", "billing", "user:alice", "--credentials", "-", stdin=text)
     assert result.code == 2
     assert "password, pin" in result.err and CANARY not in result.err
+
+
+def test_ask_removes_no_credential_for_an_empty_answer_without_a_question(mapping_ssod: FakeSsod, ssoctl: Ssoctl) -> None:
+    mapping_ssod.answers[f"GET {BASE}"] = APPLICATION | {"fields": [{"name": "password"}, {"name": "pin"}]}
+    mapping_ssod.answers[f"PUT {OWN}?dry_run=true"] = PUT_RESPONSE | {"changes": CHANGES | {"removed": ["pin"]}}
+    answers = [("password (empty", "new\n"), ("pin (empty", "\n"), ("[y/N]", "\n")]
+    exit_code, screen = run_in_terminal(ssoctl, ["mapping", "put", "billing", "own", "--ask"], answers)
+    assert (exit_code, f"PUT {OWN}" in mapping_ssod.request_lines(), "remove pin from" in screen) == (1, False, True)
 
 
 def test_ask_requires_a_terminal(mapping_ssod: FakeSsod, ssoctl: Ssoctl) -> None:

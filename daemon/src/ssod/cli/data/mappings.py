@@ -109,7 +109,7 @@ def put(  # noqa: PLR0913  the parameters are the flags
 
     def attempt() -> None:
         complete = body if principal == OWN_MAPPING_KEYWORD else _fetch_current_mapping(client, application, principal) | body
-        if credentials is not None and complete.get("if_version") != 0 and not dry_run and not yes:
+        if "credentials" in body and complete.get("if_version") != 0 and not dry_run and not yes:
             _confirm_credential_removals(client, application, principal, complete)
         _put_mapping(context, application, principal, complete, dry_run=dry_run, as_json=as_json)
 
