@@ -251,8 +251,11 @@ def test_dry_run_checks_the_data_with_the_limits_in_the_file(m1: Server, tmp_pat
 def test_import_brings_no_deleted_mapping_and_no_destroyed_password_back(m1: Server, tmp_path: Path) -> None:
     m1.ok("PUT", STORE + "/config/leaked", {"properties": {"password": CANARY}})
     m1.ok("PUT", STORE + "/config/mistaken", {"properties": {"password": CANARY}})
+    m1.ok("PUT", STORE + "/config/rotated", {"properties": {"password": CANARY}})
+    m1.ok("POST", STORE + "/config/rotated/stage", {"generate": {"password": {}}})
     assert ssoctl(m1, "export", "--output", tmp_path / "store.yml").returncode == 0
-    for path in (f"{ERP}/mappings/user:bob", f"{STORE}/config/leaked", f"{STORE}/config/mistaken"):
+    m1.ok("POST", STORE + "/config/rotated/activate", {})
+    for path in (f"{ERP}/mappings/user:bob", *(f"{STORE}/config/{name}" for name in ("leaked", "mistaken", "rotated"))):
         m1.ok("DELETE", path)
     m1.ok("POST", STORE + "/config/leaked/destroy", {"versions": [1]})
 
@@ -264,4 +267,4 @@ def test_import_brings_no_deleted_mapping_and_no_destroyed_password_back(m1: Ser
     assert (done.returncode, names()) == (1, ["db", "mistaken", "user:ann"])
     assert "ssoctl mapping undelete erp user:bob" in done.stderr and "store/leaked: it is deleted now" in done.stderr
     assert ssoctl(m1, "import", tmp_path / "store.yml", "--with-rights").returncode == 0
-    assert names() == ["db", "leaked", "mistaken", "user:ann", "user:bob"]
+    assert names() == ["db", "leaked", "mistaken", "rotated", "rotated.next", "user:ann", "user:bob"]

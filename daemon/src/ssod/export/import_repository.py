@@ -19,6 +19,7 @@ from ssod.applications.plan import describe_data_losses
 from ssod.applications.repository import count_application_data, removed_fields
 from ssod.core.crypto.envelope import cut_key_id
 from ssod.core.history import UNKNOWN_AUTHOR, Author, EntryKind
+from ssod.core.pending import PENDING_SUFFIX, TARGET_CHANGE
 from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_applications
@@ -137,7 +138,9 @@ class ImportRepository(Repository):
             return stored, find_used_names(connection, set(names) - {each.name for each in stored})
 
     def find_withdrawn(self, imported: StoreRows, existing: StoreRows) -> set[tuple[EntryKind, str, str]]:
-        """The missing mappings that somebody has deleted, and the missing configurations with a destroyed version."""
+        """The missing mappings and pending values that somebody has deleted. Also the missing configurations whose password in the
+        file may be retired: those with a destroyed version, or with a change of password in their target.
+        """
 
         def list_keys(rows: StoreRows, kind: EntryKind) -> set[Key]:
             if kind == "config":
@@ -145,10 +148,14 @@ class ImportRepository(Repository):
             return {(each.application, each.sealed.mapping.principal) for each in rows.mappings}
 
         found, columns = set[tuple[EntryKind, str, str]](), t.history.c
+        is_deleted = columns.action == "delete"
+        is_retired = or_(
+            columns.action == "destroy", columns.fields.endswith(TARGET_CHANGE), is_deleted & columns.name.endswith(PENDING_SUFFIX)
+        )
         with index_scan_transaction(self._database) as connection:
-            for kind, action in zip(_ENTRY_KINDS, ("destroy", "delete"), strict=True):
+            for kind, condition in zip(_ENTRY_KINDS, (is_retired, is_deleted), strict=True):
                 if missing := list_keys(imported, kind) - list_keys(existing, kind):
-                    query = select(columns.application, columns.name).filter_by(kind=kind, action=action)
+                    query = select(columns.application, columns.name).where(columns.kind == kind, condition)
                     rows = connection.execute(where_any_pair(connection, query, columns.application, columns.name, missing))
                     found.update((kind, application, name) for application, name in rows)
         return found

@@ -63,7 +63,8 @@ class ImportLimiter:
     def _limit_configs(self, imported: StoreRows, withdrawn: Withdrawn) -> Iterator[ConfigRecord]:
         for each in imported.configs:
             if ("config", each.application, each.name) in withdrawn:
-                sentence = "it is deleted now, and the file may have a password of a destroyed version"
+                command = shlex.join(["ssoctl", "config", "undelete", each.application, each.name])
+                sentence = f"it is deleted now, and the file may have a retired password; for its last version, run `{command}`"
                 self._record("configs", config_label(each.application, each.name), [sentence])
             else:
                 yield each
