@@ -22,11 +22,15 @@ breaking_changes:
   - >-
     With an event listener, ``rotate_ca.yml`` stops before each step that would cut it off. Do what the message says, and repeat the step.
   - >-
-    An import leaves out a deleted mapping, and a deleted configuration with a destroyed version. To get them back, add ``--with-rights``.
+    An import leaves out deleted mappings and pending values, and a deleted configuration whose password was changed in its target or destroyed.
+    To get them back, add ``--with-rights``.
   - >-
     A new delivery without ``restart`` refuses to take an existing file away from its readers by default. Write ``owner``, ``group`` and ``mode``.
   - >-
     ``ssoctl mapping load`` refuses a comment after an unquoted credential in YAML, because it may be a part of the password. Add quotes.
+  - >-
+    ``change_password.yml`` refuses if a unit loads the value through a grant, or a host's deliveries are stopped. Both kept the old password.
+    Name them in ``sso_unchecked_hosts``, and restart them after the run.
   - >-
     A rollback keeps a later mapping that is disabled, and a later configuration or field whose password a target may have. Delete those yourself.
   - >-

@@ -44,25 +44,29 @@ def describe_overwrites(versions: t.Sequence[Fields], changes: Fields, generated
     return sentences
 
 
-def describe_returning_values(versions: t.Sequence[Fields], fields: t.Iterable[str], former_values: t.Collection[str]) -> list[str]:
-    """A sentence for each of these masked fields that could get a retired value back. ssod has found `former_values` in old versions."""
-    sentences = []
-    for field in fields:
-        index = _find_last_write(versions, field)
-        replaced = versions[index + 1 :] if index is not None else []
-        destroyed = [each["version"] for each in replaced if each["state"] == "destroyed"]
+def describe_returning_values(versions: t.Sequence[Fields], changes: Fields, masked: t.Iterable[str], former_values: t.Collection[str]) -> list[str]:
+    """A sentence for each masked field that could get a retired value back. ssod has found `former_values` in old versions."""
+    sentences, destroyed = [], [each["version"] for each in versions if each["state"] == "destroyed"]
+    is_cut_off = len(versions) > 1 and versions[-1]["version"] > 1
+    for field in masked:
+        index, is_changed = _find_last_write(versions, field), field in changes["changed"]
         if field in former_values:
             sentences.append(f"{field} would get a value back that somebody has replaced")
-        elif destroyed:
+        elif destroyed and (is_changed or (field in changes["added"] and index is not None)):
             sentences.append(f"{field} could get the value of the destroyed version {destroyed[0]} back")
-        elif len(versions) > 1 and not replaced and versions[-1]["version"] > 1:
+        elif is_changed and is_cut_off and index in (None, len(versions) - 1):
             sentences.append(f"{field} could get an old value back: the history no longer shows what its present value has replaced")
     return sentences
 
 
-def require_no_deleted_password(api: SsodClient, address: t.Sequence[str], fields: t.Collection[str]) -> None:
+def read_versions(api: SsodClient, address: t.Sequence[str]) -> list[Fields]:
+    """Newest first. An entry that has never existed has none."""
+    return (api.find(*address, "history") or {}).get("versions", [])
+
+
+def require_no_deleted_password(history: t.Sequence[Fields], address: t.Sequence[str], fields: t.Collection[str]) -> None:
     """Refuse to create a configuration again if a change of password had set one of these fields before its deletion."""
-    versions = [each for each in (api.find(*address, "history") or {}).get("versions", ()) if each["written"]]
+    versions = [each for each in history if each["written"]]
     last_writes = (next((each for each in versions if field in each["written"]["fields"]), None) for field in fields)
     if any(each and each["state"] == "kept" and TARGET_CHANGE in each["written"]["fields"] for each in last_writes):
         raise SsodError(
@@ -73,19 +77,19 @@ def require_no_deleted_password(api: SsodClient, address: t.Sequence[str], field
 
 
 def require_no_loss(module: SsoModule, address: t.Sequence[str], preview: Fields, body: t.Mapping[str, t.Any], next_step: str) -> None:
-    """`address` is the path of an entry that exists. `preview` is the answer to a dry run of `body`."""
+    """`address` is the path of an entry that exists, or has existed. `preview` is the answer to a dry run of `body`."""
     changes = preview["changes"]
     generated = set(body.get("generate", ())).intersection(changes["added"])
-    if not (changes["changed"] or changes["removed"] or generated):
+    if not (changes["added"] or changes["changed"] or changes["removed"]):
         return
     api, values = module.api, body.get("properties") or body.get("credentials") or {}
     gone = {**{name: "become empty" for name in changes["changed"] if values.get(name) == ""}, **dict.fromkeys(changes["removed"], "be removed")}
     masked = [each["name"] for each in api.get(*address[:2])["fields"] if each["masked"]]
     losses = [f"the masked field {name} would {gone[name]}" for name in masked if name in gone]
     is_own = address[-1] == f"user:{module.params['caller'] or pwd.getpwuid(os.geteuid()).pw_name}"
-    versions = api.get(*address, "history")["versions"]
+    versions = read_versions(api, address)
     losses += describe_overwrites(versions, changes, generated, "" if is_own else address[-1])
-    losses = losses or describe_returning_values(versions, (name for name in masked if name in changes["changed"]), preview.get("former_values", ()))
+    losses = losses or describe_returning_values(versions, changes, (name for name in masked if name not in generated), preview.get("former_values", ()))
     if losses:
         raise SsodError(
             "data-loss", f"{address[1]}/{address[-1]} would lose values, so nothing was changed", f"{next_step}. If you mean it, say data_loss: accept", losses

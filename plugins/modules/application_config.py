@@ -181,7 +181,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, require_no_deleted_password, require_no_loss
+from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, read_versions, require_no_deleted_password, require_no_loss
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
 
@@ -323,13 +323,14 @@ class ConfigChange:
             absent = f"configuration {self._name}" if self._application_exists else f"application {self._application}"
             self._module.warn(f"the {absent} is absent: check mode expects an earlier task to create it")
             return {"version": 1, "changes": {**NO_CONFIG_CHANGES, "added": config_field_names(body)}}
-        if self._refuses_loss and self.before["state"] == "present":
+        is_present = self.before["state"] == "present"
+        deleted = read_versions(self._module.api, self._address) if self._refuses_loss and self._application_exists and not is_present else []
+        require_no_deleted_password(deleted, self._address, config_field_names(body))
+        if self._refuses_loss and (is_present or deleted):
             preview = self._module.api.put(*self._address, body=body, dry_run=True)
             require_no_loss(self._module, self._address, preview, body, HOW_TO_KEEP_VALUES)
             if dry_run:
                 return preview
-        elif self._refuses_loss and self._application_exists:
-            require_no_deleted_password(self._module.api, self._address, config_field_names(body))
         return self._module.api.put(*self._address, body=body, dry_run=dry_run)
 
 

@@ -165,7 +165,7 @@ changes:
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, require_no_loss
+from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, read_versions, require_no_loss
 from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
@@ -262,7 +262,7 @@ def write_mapping(module: SsoModule, before: Fields, body: t.Mapping[str, t.Any]
         module.warn(f"the application {application} is absent: check mode expects an earlier task to create it")
         return predict_new_mapping_response(before, body)
     address = ("applications", application, "mappings", principal)
-    if module.params["data_loss"] == "refuse" and before["state"] == "present":
+    if module.params["data_loss"] == "refuse" and (before["state"] == "present" or read_versions(module.api, address)):
         preview = module.api.put(*address, body=body, dry_run=True)
         require_no_loss(module, address, preview, body, "give all credentials with their present values, or leave the option out")
         if module.check_mode:

@@ -143,6 +143,8 @@ def test_dry_run_names_a_replaced_password_that_would_come_back(m1: Server, kind
     put("db2", "second")
     put("db3", "second")
     assert [put("db1", each, "?dry_run=true") for each in ("first", "second", "third")] == [["password"], [], []]
+    app.call("DELETE", f"/{path}")
+    assert [put("db1", each, "?dry_run=true") for each in ("first", "second", "third")] == [["password"], [], []]
 
 
 def test_application_rollback_takes_a_time_from_changes_and_fails_if_it_skips(app: App) -> None:

@@ -26,17 +26,17 @@ class Ciphertexts(NamedTuple):
 
 
 class PlannedWrite(NamedTuple):
-    """A dry run has found that `values` would change the fields `changed`. Ciphertexts are bound to `place`."""
+    """A dry run has found that `values` would add or change `fields`. Ciphertexts are bound to `place`."""
 
     application: str
     kind: EntryKind
     name: str
     values: Mapping[str, str] | Ciphertexts
     place: PlaceOfField
-    changed: Collection[str]
+    fields: Collection[str]
 
 
-# Returns the masked fields that would get a value back which they have had before.
+# Returns the masked fields that would get a value back that somebody has replaced.
 FindFormerValues = Callable[[Call, PlannedWrite], Awaitable[list[str]]]
 
 

@@ -130,8 +130,8 @@ class ConfigRoutes(ServiceBase, RouteGroup):
         version, changes, _unused, others, *_rest = await self._writer.put(
             request.call, application, name, values or {}, options, dry_run=dry_run
         )
-        if dry_run and values and changes.changed:
-            planned = PlannedWrite(application, "config", name, values, partial(config_place, application, name), changes.changed)
+        if dry_run and values and (fields := [*changes.added, *changes.changed]):
+            planned = PlannedWrite(application, "config", name, values, partial(config_place, application, name), fields)
             former = await self._find_former(request.call, planned)
         return schemas.ConfigWritten(
             version=version,

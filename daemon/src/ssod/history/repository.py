@@ -170,11 +170,12 @@ class HistoryRepository(Repository):
             return own, _read_digests(connection, application, staged, with_namesakes=False)
 
     def find_former_values(self, application: Application, entry: Entry, values: Mapping[str, str]) -> list[str]:
-        """The fields that have had these values in an old version."""
+        """The fields that have had these values in an old version, and another one since."""
         with self._database.read_only_connection() as connection:
-            versions = [content for _number, content in read_old_versions(connection, entry) if content is not None]
-        own = [each.values for each in versions if each.created_at == application.created_at]
-        return sorted(field for field, value in values.items() if any(each.get(field) == value for each in own))
+            versions = sorted(dict(read_all_versions(connection, application, entry)).items())
+        own = [each.values for _number, each in versions if each and each.created_at == application.created_at]
+        past = {field: [each[field] for each in own if field in each] for field in values}
+        return sorted(field for field, value in values.items() if value in past[field] and value != past[field][-1])
 
     def list_changes(self, application: str | None, periods: Periods, until: int, limit: int) -> list[ChangeRecord]:
         """Up to `limit` changes in these periods and not after `until`, newest first."""

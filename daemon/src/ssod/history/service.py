@@ -122,19 +122,18 @@ class HistoryService(ServiceBase):
         return await self._read(permit, application, entry)
 
     async def find_former_values(self, call: Call, planned: PlannedWrite) -> list[str]:
-        """The masked fields to which the write would give a value that they have had before."""
+        """The masked fields to which the write would give a value that somebody has replaced."""
         entry = Entry(planned.application, planned.kind, planned.name)
         permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
-        masked = {field.name for field in application.fields if field.masked}.intersection(planned.changed)
+        masked = {field.name for field in application.fields if field.masked}.intersection(planned.fields)
         if not masked:
             return []
         keyring, values = self._node.keyring_for_decryption(), planned.values
         if isinstance(values, Ciphertexts):
             values = values.decrypt(keyring, planned.place)
         permit.audit("compare old versions", str(entry), keyring.current.id.hex())
-        return await self._executor(
-            self._repository.find_former_values, application, entry, {each: values[each] for each in masked}
-        )
+        given = {field: value for field, value in values.items() if field in masked}  # an added field may be generated
+        return await self._executor(self._repository.find_former_values, application, entry, given)
 
     async def config_versions(self, call: Call, application_name: str, name: str) -> EntryHistory:
         """Like `history`, for all who may list configurations. Do not show them who has made a change."""

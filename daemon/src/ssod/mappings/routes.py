@@ -152,9 +152,9 @@ class MappingRoutes(RouteGroup):
             request.call, application, spec, body.if_version, dry_run=dry_run, ciphertexts=ciphertexts
         )
         answer, values = _mapping_written_answer(result), ciphertexts or body.credentials
-        if dry_run and values and result.changes.changed:
+        if dry_run and values and (fields := [*result.changes.added, *result.changes.changed]):
             place = partial(credential_place, application, principal)
-            planned = PlannedWrite(application, "mapping", result.mapping.principal, values, place, result.changes.changed)
+            planned = PlannedWrite(application, "mapping", result.mapping.principal, values, place, fields)
             return msgspec.structs.replace(answer, former_values=await self._find_former(request.call, planned))
         return answer
 

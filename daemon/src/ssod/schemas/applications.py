@@ -120,7 +120,7 @@ class Changes(ApiAnswer, frozen=True, kw_only=True):
 
 class ConfigWritten(ApiAnswer, frozen=True, kw_only=True):
     """`new_dates` names the fields that keep their value, and get another date. In a dry run, `former_values` names the masked
-    fields that would get a value back which an old version has.
+    fields that would get a value back that somebody has replaced.
     """
 
     version: int

@@ -27,7 +27,7 @@ class MappingChanges(Changes, frozen=True, kw_only=True):
 
 
 class MappingWritten(Mapping, frozen=True, kw_only=True):
-    """In a dry run, `former_values` names the masked fields that would get a value back which an old version has."""
+    """In a dry run, `former_values` names the masked fields that would get a value back that somebody has replaced."""
 
     changes: MappingChanges
     former_values: list[str] = []

@@ -326,7 +326,17 @@ def test_task_does_not_put_a_replaced_password_back(rig: Rig, ssod: FakeSsod) ->
 )
 def test_any_password_counts_as_the_replaced_one_if_that_is_gone(versions: list[tuple[int, str, str]], reason: str | None) -> None:
     history = [{"version": number, "state": state, "written": {"fields": [field]}} for number, state, field in versions]
-    assert [str(reason) in each for each in describe_returning_values(history, ["password"], ())] == [True] * bool(reason)
+    assert [str(reason) in each for each in describe_returning_values(history, {"added": [], "changed": ["password"]}, ["password"], ())] == [True] * bool(
+        reason
+    )
+
+
+@pytest.mark.usefixtures("gateway")
+def test_task_does_not_create_a_destroyed_password_again(rig: Rig, ssod: FakeSsod) -> None:
+    assert rig.run("application_config", **GATEWAY, state="absent").changed
+    set_history(ssod, {"fields": ["host"]}, {"fields": ["password"]}, older_state="destroyed")
+    assert "the destroyed version 1" in rig.run("application_config", **GATEWAY, properties=PROPERTIES)["msg"]
+    assert rig.run("application_config", **GATEWAY, properties={"host": "h"}, generate=["password"]).changed
 
 
 @pytest.mark.usefixtures("gateway")
