@@ -44,12 +44,18 @@ def abandon_timelines(cluster: Cluster, cuts: PowerCuts, writer: Writer, count: 
     """One member is promoted `count` times, and nobody follows it. Then the others go on. Returns this member, and their primary."""
     first = cluster.env.master()
     before = cuts.timeline(first)
+    # A standby may follow a new primary before its power is cut. So take their way to the floating address. A boot gives it back.
+    address = cluster.env.ssh(first, "crm_resource --resource sso-database-address --get-parameter ip").strip()
+    for host in cluster.others(first):
+        cluster.env.ssh(host, f"ip route add unreachable {address}")
     cuts.cut([first])
     abandoned = cuts.cut_at(Step.COMPLETE)
     for _again in range(count - 1):
         cuts.bring_back([abandoned])
         assert cuts.cut_at(Step.COMPLETE) == abandoned
     assert [cuts.timeline(host) for host in cluster.others(abandoned)] == [before, before], "a standby has followed"
+    (witness,) = set(cluster.members) - {first, abandoned}
+    cluster.env.ssh(witness, f"ip route delete unreachable {address}")
     cuts.bring_back([first])
     writer.wait_for_writes(20)
     return abandoned, str(cluster.primary(first))
