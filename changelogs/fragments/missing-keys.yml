@@ -22,7 +22,7 @@ breaking_changes:
   - >-
     With an event listener, ``rotate_ca.yml`` stops before each step that would cut it off. Do what the message says, and repeat the step.
   - >-
-    An import leaves out deleted mappings and pending values, and a deleted configuration whose password was changed in its target or destroyed.
+    An import leaves out deleted mappings and pending values, and an entry whose password was changed in its target or destroyed.
     To get them back, add ``--with-rights``.
   - >-
     A new delivery without ``restart`` refuses to take an existing file away from its readers by default. Write ``owner``, ``group`` and ``mode``.

@@ -268,3 +268,19 @@ def test_import_brings_no_deleted_mapping_and_no_destroyed_password_back(m1: Ser
     assert "ssoctl mapping undelete erp user:bob" in done.stderr and "store/leaked: it is deleted now" in done.stderr
     assert ssoctl(m1, "import", tmp_path / "store.yml", "--with-rights").returncode == 0
     assert names() == ["db", "leaked", "mistaken", "rotated", "rotated.next", "user:ann", "user:bob"]
+
+
+def test_replace_undoes_no_change_of_password_and_no_destruction(m1: Server, tmp_path: Path) -> None:
+    assert ssoctl(m1, "export", "--output", tmp_path / "old.yml").returncode == 0
+    m1.ok("POST", STORE + "/config/db/stage", {"properties": {"password": "in the target"}})
+    m1.ok("POST", STORE + "/config/db/activate", {})
+    for name in ("ann", "bob"):
+        m1.ok("PUT", f"{ERP}/mappings/user:{name}", {"external_id": name.upper(), "credentials": {"password": "new"}})
+    m1.ok("POST", f"{ERP}/mappings/user:bob/destroy", {"versions": [1]})
+
+    done = ssoctl(m1, "import", tmp_path / "old.yml", "--replace")
+    assert (done.returncode, done.stderr.count("it keeps its values")) == (1, 2)
+    assert m1.ok("GET", STORE + "/config/db?reveal=true")["properties"]["password"] == "in the target"
+    assert [each["version"] for each in m1.ok("GET", ERP + "/mappings")["mappings"]] == [3, 2]
+    assert ssoctl(m1, "export", "--output", tmp_path / "new.yml").returncode == 0
+    assert ssoctl(m1, "import", tmp_path / "new.yml", "--replace").returncode == 0

@@ -17,16 +17,20 @@ from ssod.db.signing.tables import MAPPINGS
 from ssod.errors import Rejected
 from ssod.export.import_repository import ReplacedRows, StoreRows
 from ssod.export.rows import config_label, mapping_label, unit_credential_label
+from ssod.export.withheld_rights import Withdrawn
 from ssod.schemas.export import Replacement
 
 
 class ImportComparison:
     """After `compare`, each imported entry is in `new` or in `different`, or is counted in `unchanged`. `replacements` describes
-    those in `different`. A value that cannot be decrypted adds a sentence to `conditions`.
+    those in `different`. A value that cannot be decrypted adds a sentence to `conditions`. An entry in `retired` keeps its
+    values if those of the import differ, and is described in `withheld` instead.
     """
 
-    def __init__(self, existing: StoreRows, keyring: Keyring | None, conditions: list[str]) -> None:
+    def __init__(self, existing: StoreRows, keyring: Keyring | None, conditions: list[str], retired: Withdrawn) -> None:
         self._existing = existing
+        self._retired = retired
+        self.withheld: list[Replacement] = []
         self._keyring = keyring
         self._conditions = conditions
         self.new = StoreRows.empty()
@@ -48,6 +52,10 @@ class ImportComparison:
         else:
             self.unchanged[section] += 1
         return bool(changes)
+
+    def _withhold(self, section: str, label: str) -> None:
+        sentence = "it keeps its values, because a password was changed or destroyed, and the file may have the old one"
+        self.withheld.append(Replacement(section, label, [sentence]))
 
     def _compare_applications(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
         existing = {each.name: each for each in self._existing.applications}
@@ -79,6 +87,9 @@ class ImportComparison:
             if stored is None:
                 new.configs.append(config)
                 continue
+            if changes and ("config", *key) in self._retired:
+                self._withhold("configs", label)
+                continue
             # The time does not matter: a duration counts as a change only if it is another one.
             dates = next_dates(stored.notes.dates, config.notes.dates, (), stored.notes.certificates, 0)
             new_dates = [f"the {each} changes" for each in date_changes(stored.notes.dates, dates, dict(changes))]
@@ -94,6 +105,9 @@ class ImportComparison:
             changes = self._compare_values(label, partial(credential_place, *key), stored.envelopes if stored else {}, envelopes)
             if stored is None:
                 new.mappings.append(owned)
+                continue
+            if changes and ("mapping", *key) in self._retired:
+                self._withhold("mappings", label)
                 continue
             changes += _compare_attributes(stored.mapping, mapping, MAPPINGS.signed_columns)
             if self._differs("mappings", label, [sentence for _unused, sentence in changes]):

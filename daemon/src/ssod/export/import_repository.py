@@ -10,7 +10,7 @@ from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
-from sqlalchemy import Connection, exists, or_, select
+from sqlalchemy import ColumnElement, Connection, exists, or_, select
 
 from ssod.access.repository import read_role_members, write_role_members
 from ssod.applications.config_repository import config_from_row
@@ -138,8 +138,8 @@ class ImportRepository(Repository):
             return stored, find_used_names(connection, set(names) - {each.name for each in stored})
 
     def find_withdrawn(self, imported: StoreRows, existing: StoreRows) -> set[tuple[EntryKind, str, str]]:
-        """The missing mappings and pending values that somebody has deleted. Also the missing configurations whose password in the
-        file may be retired: those with a destroyed version, or with a change of password in their target.
+        """The entries whose values in the file may be retired: those with a destroyed version, with a change of password in their
+        target, and pending values that have ended. Also the missing mappings that somebody has deleted.
         """
 
         def list_keys(rows: StoreRows, kind: EntryKind) -> set[Key]:
@@ -152,11 +152,16 @@ class ImportRepository(Repository):
         is_retired = or_(
             columns.action == "destroy", columns.fields.endswith(TARGET_CHANGE), is_deleted & columns.name.endswith(PENDING_SUFFIX)
         )
+        questions: list[tuple[EntryKind, set[Key], ColumnElement[bool]]] = [
+            ("config", list_keys(imported, "config"), is_retired),
+            ("mapping", list_keys(existing, "mapping"), columns.action == "destroy"),
+            ("mapping", list_keys(imported, "mapping") - list_keys(existing, "mapping"), is_deleted),
+        ]
         with index_scan_transaction(self._database) as connection:
-            for kind, condition in zip(_ENTRY_KINDS, (is_retired, is_deleted), strict=True):
-                if missing := list_keys(imported, kind) - list_keys(existing, kind):
+            for kind, keys, condition in questions:
+                if keys:
                     query = select(columns.application, columns.name).where(columns.kind == kind, condition)
-                    rows = connection.execute(where_any_pair(connection, query, columns.application, columns.name, missing))
+                    rows = connection.execute(where_any_pair(connection, query, columns.application, columns.name, keys))
                     found.update((kind, application, name) for application, name in rows)
         return found
 

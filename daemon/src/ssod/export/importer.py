@@ -75,10 +75,11 @@ class StoreImporter(ServiceBase):
         conditions += find_import_errors(store, imported, applications)
         conditions += await self._account_conflicts(imported, applications)
         limiter = ImportLimiter(existing, deleted)
+        withdrawn = () if with_rights else await self._executor(self._repository.find_withdrawn, imported, existing)
         if not with_rights:
-            imported = limiter.limit(imported, await self._executor(self._repository.find_withdrawn, imported, existing))
+            imported = limiter.limit(imported, withdrawn)
         keyring = self._node.keyring_for_decryption() if _has_encrypted_values(imported, existing) else None
-        comparison = ImportComparison(existing, keyring, conditions)
+        comparison = ImportComparison(existing, keyring, conditions, withdrawn if replace else ())
         await comparison.compare(imported)
         new, different = comparison.new, comparison.different
         if replace:
@@ -95,7 +96,7 @@ class StoreImporter(ServiceBase):
             unchanged=Counts(**comparison.unchanged),
             replaced=count_store_rows(different.rows),
             replacements=comparison.replacements,
-            withheld=limiter.withheld or UNSET,
+            withheld=limiter.withheld + comparison.withheld or UNSET,
         )
 
     async def _account_conflicts(self, imported: StoreRows, applications: Mapping[str, Application]) -> list[str]:

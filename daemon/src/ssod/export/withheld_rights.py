@@ -61,8 +61,9 @@ class ImportLimiter:
         return roles
 
     def _limit_configs(self, imported: StoreRows, withdrawn: Withdrawn) -> Iterator[ConfigRecord]:
+        existing = {(each.application, each.name) for each in self._existing.configs}
         for each in imported.configs:
-            if ("config", each.application, each.name) in withdrawn:
+            if ("config", each.application, each.name) in withdrawn and (each.application, each.name) not in existing:
                 command = shlex.join(["ssoctl", "config", "undelete", each.application, each.name])
                 sentence = f"it is deleted now, and the file may have a retired password; for its last version, run `{command}`"
                 self._record("configs", config_label(each.application, each.name), [sentence])
@@ -73,7 +74,10 @@ class ImportLimiter:
         existing = {(each.application, each.sealed.mapping.principal): each.sealed.mapping for each in self._existing.mappings}
         for each in imported.mappings:
             mapping, withheld = each.sealed.mapping, []
-            if ("mapping", each.application, mapping.principal) in withdrawn:
+            if ("mapping", each.application, mapping.principal) in withdrawn and (
+                each.application,
+                mapping.principal,
+            ) not in existing:
                 command = shlex.join(["ssoctl", "mapping", "undelete", each.application, mapping.principal])
                 sentence = f"it is deleted now; to change that, run `{command}`"
                 self._record("mappings", mapping_label(each.application, mapping.principal), [sentence])
