@@ -22,5 +22,4 @@ security_fixes:
 bugfixes:
   - >-
     A new sealing key is no longer bound to PCR 7 of a TPM2, as is the default since systemd 258. A routine update of Secure Boot's lists could
-    stop the master and all standbys at their next boot. Existing keys stay bound. To replace them, run ``site.yml`` with another
-    ``sso_sealing_with_key``, such as ``host+tpm2``. ``docs/operations/sealing.md`` also has the step for the PIN of a token.
+    stop the master and all standbys at their next boot. The upgrade frees the existing keys.

@@ -116,6 +116,7 @@ def server_plan(wanted: Configuration) -> dict[str, t.Any]:
     preparation = {
         "sealing/create_key": wanted.sealing_provider == "systemd-creds" and not host["files"].keys() >= set(wanted.sealing_files),
         "sealing/token": wanted.sealing_provider == "pkcs11",
+        "sealing/unbind": wanted.sealing_provider != "file" and not is_current and not wanted.installation["is_new"],
         "configure/snapshots": wanted.has_snapshot_work,
     }
     is_changed = changes_unit or not is_current or not wanted.keeps_certificate or "install/venv" in wanted.installation["steps"]

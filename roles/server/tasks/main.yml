@@ -32,6 +32,7 @@
           - configure/server_keys     # if the certificates do not say which of them are for ssod
           - sealing/create_key        # if systemd-creds seals the keyring, and the key is missing
           - sealing/token             # if a PKCS#11 token seals it
+          - sealing/unbind            # in an upgrade
           - configure/snapshots       # if snapshots have more places, or files of snapshots must go
           - configure/files           # if ssod.toml, the unit or the rotation of the audit log differs
           - version/check             # if another version is the current one

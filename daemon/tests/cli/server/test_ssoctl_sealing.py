@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import os
 import stat
 from pathlib import Path
@@ -11,14 +12,11 @@ from ssoctl_harness import Ssoctl
 
 # A fake systemd-creds. It records its arguments and its input, and writes `sealed:` and the input to the output file.
 FAKE_SYSTEMD_CREDS = """#!/bin/sh
+[ "$1" = encrypt ] || exec tail -c +8 "$3"
 printf '%s\\n' "$@" > "$(dirname "$0")/arguments"
 cat > "$(dirname "$0")/piped"
 { printf 'sealed:'; cat "$(dirname "$0")/piped"; } > "$6"
 """
-# The same, but it can also decrypt its files.
-DECRYPTING_SYSTEMD_CREDS = FAKE_SYSTEMD_CREDS.replace(
-    "#!/bin/sh\n", '#!/bin/sh\n[ "$1" = encrypt ] || { cut -c8- "$3" | tr -d \'\\n\'; exit; }\n'
-)
 
 FAILING_SYSTEMD_CREDS = "#!/bin/sh\ncat > /dev/null\necho 'no TPM2 device' >&2\necho half > \"$5\"\nexit 4\n"
 
@@ -53,6 +51,16 @@ def test_create_pipes_the_key_and_writes_a_private_file(programs: Path, ssoctl: 
     assert not list(tmp_path.glob(".*.new"))
 
 
+def test_create_binds_to_an_unused_pcr_if_systemd_cannot_open_a_key_without_one(
+    programs: Path, ssoctl: Ssoctl, tmp_path: Path
+) -> None:
+    """As systemd 252 does with a TPM2."""
+    refusal = f'[ "$1" = encrypt ] || grep -q tpm2-pcrs=21 {programs}/arguments || exit 1'
+    install(programs, FAKE_SYSTEMD_CREDS.replace("#!/bin/sh\n", f"#!/bin/sh\n{refusal}\n"))
+    assert ssoctl("sealing", "create", "--output", tmp_path / "key").code == 0
+    assert "--tpm2-pcrs=21" in (programs / "arguments").read_text().split()
+
+
 def test_create_passes_the_name_and_key_type_to_systemd_creds(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     install(programs, FAKE_SYSTEMD_CREDS)
     output = tmp_path / "sealing-key-host+tpm2.cred"
@@ -62,7 +70,7 @@ def test_create_passes_the_name_and_key_type_to_systemd_creds(programs: Path, ss
 
 def test_pin_is_written_only_if_it_changed(programs: Path, ssoctl: Ssoctl, tmp_path: Path) -> None:
     """The PIN goes through a pipe, complete and without its line end. --check reports the change, but does not write."""
-    install(programs, DECRYPTING_SYSTEMD_CREDS)
+    install(programs, FAKE_SYSTEMD_CREDS)
     output, given = tmp_path / "sealing-pin.cred", tmp_path / "pin"
     given.write_text("1234\n")
     asked = ("sealing", "pin", "--output", output, "--pin-file", given)
@@ -130,3 +138,24 @@ def test_create_suggests_another_provider_without_systemd_creds(
 def test_create_requires_root(ssoctl: Ssoctl, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     assert ssoctl("sealing", "create", "--output", tmp_path / "key").code == 3
+
+
+# How real files of systemd-creds 252 begin: with the TPM2 and PCR 7, with the TPM2 alone, and with the host's key.
+BOUND = "0c7cc07b117645919c4b0bea08bc20fe20000000010000000c000000100000008f0422879d0bb4191cc290330000000080000000000000000b002300"
+UNBOUND = "0c7cc07b117645919c4b0bea08bc20fe20000000010000000c000000100000009f3a05c5b403b0cbcf323ce9000000000000000000000000ffff2300"
+OF_HOST = "5a1c6a86df9d4096b1d5a65e0862f19a20000000010000000c00000010000000a461af67363ce9fedc1cf07a00000000de12fbe0372546dad03d6fe9"
+
+
+@pytest.mark.parametrize(
+    ("header", "new_content", "code", "is_replaced"),
+    [(BOUND, "key", 0, True), (BOUND, "other", 2, False), (UNBOUND, "key", 0, False), (OF_HOST, "key", 0, False)],
+)
+def test_unbind_replaces_only_a_bound_key_and_only_by_one_that_opens(
+    programs: Path, ssoctl: Ssoctl, header: str, new_content: str, code: int, is_replaced: bool
+) -> None:
+    file, before = programs / "sealing-key.cred", base64.b64encode(bytes.fromhex(header))
+    file.write_bytes(before)
+    decrypt = f'[ "$1" = encrypt ] || {{ [ "$3" = {file} ] && printf key || printf {new_content}; exit; }}'
+    install(programs, FAKE_SYSTEMD_CREDS.replace("#!/bin/sh\n", f"#!/bin/sh\n{decrypt}\n"))
+    result = ssoctl("sealing", "unbind", file)
+    assert (result.code, bool(result.out), file.read_bytes()) == (code, is_replaced, b"sealed:key" if is_replaced else before)

@@ -2,6 +2,7 @@
 None of these credentials is ever on the disk unencrypted.
 """
 
+import base64
 import os
 import re
 import secrets
@@ -16,7 +17,7 @@ import typer
 
 from ssod.cli.common.errors import NotAllowed, UsageError
 from ssod.cli.common.files import check_output_path, read_single_line_file
-from ssod.cli.common.options import path_option
+from ssod.cli.common.options import path_argument, path_option
 from ssod.cli.common.output import echo
 from ssod.cli.common.session import get_session
 from ssod.cli.common.steps import ChangeStep
@@ -29,6 +30,17 @@ SEALING_KEY_NAME_PATTERN = re.compile(r"sealing-key(-[a-z0-9+]+)*")
 PIN_CREDENTIAL_NAME = "sealing-pin"
 SEALING_KEY_BYTES = 32
 SYSTEMD_CREDS_PROGRAM = "systemd-creds"
+# A credential begins with its type. These types use the TPM2, and have the mask of their PCRs at the same place.
+KEY_SOURCE_BY_TPM2_TYPE = {
+    "0c7cc07b117645919c4b0bea08bc20fe": "tpm2",
+    "93a894094874449090caf2fc93cab553": "host+tpm2",
+    "faf7eb9341e3412ca1a436f95a29362f": "tpm2-with-public-key",
+    "af4950a849134eb1a73846304ff30c05": "host+tpm2-with-public-key",
+}
+PCR_MASK = slice(48, 56)
+# Before version 258, systemd binds to PCR 7 by default. An update of Secure Boot's lists changes that on all hosts at once.
+# But systemd 252 cannot decrypt what it has bound to no PCR. Then bind to this one, which neither the firmware nor Linux changes.
+UNUSED_PCR = 21
 
 
 class SystemdCredsKeySource(StrEnum):
@@ -76,7 +88,7 @@ def pin(
     program = _find_systemd_creds()
     pin_bytes = read_single_line_file(pin_file, "the file with the PIN").encode()
     check_output_path(output)
-    if output.exists() and _decrypt_pin_credential(program, output) == pin_bytes:
+    if output.exists() and _decrypt_credential(program, PIN_CREDENTIAL_NAME, output) == pin_bytes:
         echo(f"{output} holds this PIN already: unchanged")
         return
     if check:
@@ -85,6 +97,27 @@ def pin(
     with get_session(context).steps.track(ChangeStep(f"the PIN {output} was written", f"ls -l {output}")):
         _write_systemd_credential(program, PIN_CREDENTIAL_NAME, with_key, pin_bytes, output, move_into_place)
     echo(f"{output} is made with this PIN: only this host can open it")
+
+
+@app.command()
+def unbind(
+    context: typer.Context,
+    files: Annotated[list[Path], path_argument("The sealing key or the PIN.", metavar="NAME.cred")],
+) -> None:
+    """Encrypt each of these files again that is bound to a PCR of the TPM2, which an update of Secure Boot changes. Needs root."""
+    program = _find_systemd_creds()
+    for file in files:
+        header = base64.b64decode(file.read_bytes()) if file.exists() else b""
+        with_key, pcrs = KEY_SOURCE_BY_TPM2_TYPE.get(header[:16].hex()), int.from_bytes(header[PCR_MASK], "little")
+        if with_key is None or pcrs in {0, 1 << UNUSED_PCR}:
+            continue
+        if (content := _decrypt_credential(program, file.stem, file)) is None:
+            raise UsageError(
+                f"this host cannot decrypt {file}, so ssod would not start again", next_step="see docs/operations/sealing.md"
+            )
+        with get_session(context).steps.track(ChangeStep(f"{file} was encrypted again", f"ls -l {file}")):
+            _write_systemd_credential(program, file.stem, with_key, content, file, move_into_place)
+        echo(f"{file} no longer depends on Secure Boot")
 
 
 def _find_systemd_creds() -> str:
@@ -99,10 +132,9 @@ def _find_systemd_creds() -> str:
     return program
 
 
-def _encrypt_with_systemd_creds(program: str, name: str, with_key: SystemdCredsKeySource, content: bytes, file: Path) -> None:
-    # Before version 258, systemd binds to PCR 7 by default. An update of Secure Boot's lists changes it on all hosts at once.
+def _encrypt_with_systemd_creds(program: str, name: str, with_key: str, pcrs: str, content: bytes, file: Path) -> None:
     process = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
-        [program, "encrypt", f"--name={name}", f"--with-key={with_key}", "--tpm2-pcrs=", "-", str(file)],
+        [program, "encrypt", f"--name={name}", f"--with-key={with_key}", f"--tpm2-pcrs={pcrs}", "-", str(file)],
         input=content,
         capture_output=True,
         check=False,
@@ -117,20 +149,28 @@ def _encrypt_with_systemd_creds(program: str, name: str, with_key: SystemdCredsK
         )
 
 
-def _decrypt_pin_credential(program: str, file: Path) -> bytes | None:
-    """The decrypted content. None if this host cannot decrypt it, so that a new one is made."""
+def _decrypt_credential(program: str, name: str, file: Path) -> bytes | None:
+    """The decrypted content. None if this host cannot decrypt it."""
     process = subprocess.run(  # noqa: S603  a fixed program, and a path as one argument
-        [program, "decrypt", f"--name={PIN_CREDENTIAL_NAME}", str(file), "-"], capture_output=True, check=False
+        [program, "decrypt", f"--name={name}", str(file), "-"], capture_output=True, check=False
     )
     return process.stdout if process.returncode == 0 else None
 
 
 def _write_systemd_credential(
-    program: str, name: str, with_key: SystemdCredsKeySource, content: bytes, output: Path, install: Callable[[Path, Path], None]
+    program: str, name: str, with_key: str, content: bytes, output: Path, install: Callable[[Path, Path], None]
 ) -> None:
     temporary = temporary_path(output)
     try:
-        _encrypt_with_systemd_creds(program, name, with_key, content, temporary)
+        for pcrs in ("", str(UNUSED_PCR)):
+            _encrypt_with_systemd_creds(program, name, with_key, pcrs, content, temporary)
+            if _decrypt_credential(program, name, temporary) == content:
+                break
+        else:
+            raise UsageError(
+                f"{SYSTEMD_CREDS_PROGRAM} cannot decrypt what it has encrypted with the key {with_key}; {output} was not written",
+                next_step="check the TPM2, or do without it: --with-key host, or sso_sealing_with_key: host",
+            )
         _install_credential_file(temporary, output, install)
     finally:
         temporary.unlink(missing_ok=True)

@@ -81,7 +81,7 @@ def test_failing_server_is_checked_again_because_it_may_start_before_its_new_con
 def test_new_version_gets_its_own_configuration_and_is_tested_first() -> None:
     plan = plans(state(current="0.1.0"))[1]
     assert [each["dest"] for each in plan["files"]] == ["/ssod.toml.next"]
-    assert plan["steps"] == ["configure/files", "version/check", "version/migrate", "run/restart", "enrol/here", "run/confirm"]
+    assert plan["steps"] == ["sealing/unbind", "configure/files", "version/check", "version/migrate", "run/restart", "enrol/here", "run/confirm"]
 
 
 def test_all_hosts_get_one_list_in_one_order() -> None:
