@@ -99,6 +99,8 @@ class ActionModule(ControlNodeAction):
         if is_due and request and not self._task.check_mode:
             issued = ca.issue_certificate(ca.load_ca(files.read(f"{stem}.pem"), files.read(f"{stem}.key")), request, spec, now)
             _refuse_revoked_key(files, stem, issued, current, f"{directory}/server.key on {options['host']}")
+            if options["for_ssod"] and current is not None:
+                _refuse_copied_key(options["host"], current, issued, f"{directory}/server.key")
             if options["for_client"]:
                 extra = _describe_key_change(options["pki_dir"], options["host"], current, issued)
             _record_issued(files, stem, issued)
@@ -186,6 +188,12 @@ def _refuse_revoked_key(files: ControlNodeFiles, stem: str, new: t.Any, current:
     serials = _issued_serials(stem, key) | ({current.serial_number} if current and certificate_key_hash(current) == key else set())
     if os.path.exists(f"{stem}.crl") and serials & ca.revoked_serials(files.read(f"{stem}.crl")):
         raise ca.CaError(f"the key {key_file} was revoked with its server: take the host out of the inventory, or delete the key and run add_server.yml")
+
+
+def _refuse_copied_key(host: str, current: t.Any, new: t.Any, key_file: str) -> None:
+    """A removal revokes a key. So removing the copy of a machine would also lock out the original."""
+    if certificate_key_hash(current) == certificate_key_hash(new) and not ca.has_dns_name(current, host):
+        raise ca.CaError(f"{host} has the key of another server, {current.subject.rfc4514_string()}: delete {key_file} on {host}, and run this again")
 
 
 def _files_to_install(before: t.Mapping[str, ownership.HostFile], contents: t.Mapping[str, str]) -> list[dict[str, str]]:

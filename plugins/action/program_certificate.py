@@ -17,7 +17,7 @@ import typing as t
 from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.filter.as_list import as_list
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, load_certificates
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, is_issued_by, load_certificates
 from ansible_collections.holdfast.sso.plugins.module_utils._ports import split_address
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
@@ -90,6 +90,14 @@ class ActionModule(ControlNodeAction):
         if is_revoked:
             new_key = ca.generate_private_key_pem()
             current = ca.issue_certificate(authority, ca.create_csr(new_key), spec, now)
+        # Only this copy records the earlier key. Nobody could revoke that key after the copy is replaced.
+        copy = program_copy(options["pki_dir"], name)
+        earlier = _read_certificate(str(copy), files)
+        if _has_other_valid_key(earlier, current, authority, now) and not self._ask_servers(certificate_key_hash(earlier), authority, spec, trusted)[0]:
+            raise ca.CaError(
+                f"it has another key, which no server has confirmed as revoked. Revoke that with `ssoctl servers revoke` and the file {copy}, or bring"
+                f" its files back to {options['directory']}. For a second host or laptop, choose another name"
+            )
         contents = {certificate_file: ca.certificate_to_pem(current).encode(), ca_file: trusted}
         config_file = f"{options['directory']}/client.toml"
         present = files.read(config_file).decode(errors="replace") if os.path.exists(config_file) else CONFIG_HEADER
@@ -102,7 +110,7 @@ class ActionModule(ControlNodeAction):
             for path, content in changed.items():
                 files.write_public(path, content)
             with contextlib.suppress(ControlNodeFileError):  # the CA may be on a read-only volume. change_password.yml then doubts the name
-                if not (copy := program_copy(options["pki_dir"], name)).exists() or certificate_file in changed:
+                if not copy.exists() or certificate_file in changed:
                     files.write_public(str(copy), contents[certificate_file])
         elif new_key:
             files.require_encryptable(key_file, like=f"{stem}.key")
@@ -139,6 +147,13 @@ class ActionModule(ControlNodeAction):
         for each in (*(each for each in wanted if each not in kept), *kept):
             lines += ["", "[[servers]]", f"name = {json.dumps(each.name)}", f"address = {json.dumps(host_port(each.host, each.port))}"]
         return "\n".join(lines) + "\n"
+
+
+def _has_other_valid_key(earlier: t.Any, new: t.Any, authority: ca.CertificateAuthority, now: datetime.datetime) -> bool:
+    """A certificate of the previous CA ends with that CA."""
+    if earlier is None or certificate_key_hash(earlier) == certificate_key_hash(new):
+        return False
+    return is_issued_by(earlier, authority.certificate) and certificate_expiry(earlier) > now
 
 
 def _read_addresses(config: str) -> list[Address]:

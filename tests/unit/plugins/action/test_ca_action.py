@@ -84,6 +84,17 @@ def test_host_keeps_its_certificate_while_the_ca_key_is_lost(tmp_path: pathlib.P
     assert [each["name"] for each in kept["install"]] == ["ca.pem"]
 
 
+def test_copy_of_a_server_gets_no_certificate_for_the_key_of_the_original(tmp_path: pathlib.Path) -> None:
+    authority, key = ca.generate_private_key_pem(), ca.generate_private_key_pem()
+    (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(authority, "e", 100, NOW))
+    (tmp_path / "ca.key").write_bytes(authority)
+    copied = f"== 644 root root /etc/ssod/tls/server.pem\n{issue(tmp_path, '', request=signing_request(key), for_ssod=True)['certificate']}"
+    as_copy: dict[str, t.Any] = {"host": "s2", "names": ["DNS:s2"], "for_ssod": True}
+    with pytest.raises(ca.CaError, match="s2 has the key of another server, CN=s1"):
+        issue(tmp_path, copied, request=signing_request(key), **as_copy)
+    assert issue(tmp_path, copied, **as_copy)["changed"]
+
+
 def test_host_makes_a_signing_request_only_if_something_is_missing(tmp_path: pathlib.Path) -> None:
     authority, key = ca.generate_private_key_pem(), ca.generate_private_key_pem()
     (tmp_path / "ca.pem").write_bytes(ca.create_ca_certificate(authority, "e", 100, NOW))

@@ -176,6 +176,18 @@ def test_a_certificate_is_renewed_during_an_outage_and_is_not_called_valid(issue
     assert renewed["changed"] and f"{closed_port}: Connection refused" in renewed["unchecked"]
 
 
+def test_a_program_gets_no_second_valid_key(issuer: Issuer, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    issuer.run()
+    issuer.directory.rename(tmp_path / "laptop")
+    for check in (True, False):
+        with pytest.raises(ControlNodeFileError, match=r"has another key.*issued/programs/billing\.example\.com\.pem"):
+            issuer.run(check=check)
+    assert issuer.content() == {}
+    issuer.variables["sso_lookup_servers"] = ["m1:7443"]
+    monkeypatch.setattr(program_certificate, "is_key_revoked", lambda *_: True)
+    assert issuer.run()["changed"]
+
+
 def test_only_sso_address_replaces_an_address_of_the_configuration(issuer: Issuer, closed_port: str) -> None:
     def addresses(**hostvars: dict[str, str]) -> list[str]:
         issuer.variables = {"hostvars": HOSTS | hostvars, "groups": {"all": list(hostvars), "sso_servers": list(hostvars)}}
