@@ -105,7 +105,8 @@ RETURN = r"""
 host:
   description:
     - The host's C(platform), C(closed_ports), C(addresses), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
-      C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(has_audit_log), C(database), C(restore_note) and C(cluster_members).
+      C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(has_audit_log), C(has_key), C(database),
+      C(restore_note) and C(cluster_members).
   returned: success
   type: dict
 server:
@@ -171,6 +172,7 @@ def main() -> None:
         "addresses": read_configured_addresses(),
         "ledger": ledger,
         "has_audit_log": os.path.exists(_host_state.AUDIT_LOG),
+        "has_key": os.path.exists("/etc/ssod/tls/server.key"),
         "database": database,
         "restore_note": _environment_state.read_restore_note(),
         "cluster_members": corosync.list_members(_host_state.read_file(corosync.CONFIG).decode(errors="replace")),

@@ -20,13 +20,13 @@ def _only_m2_restarts(unrestarted_servers: list[str]) -> None:
     unrestarted_servers.remove("m2")
 
 
-def add_server(env: Environment, name: str, *options: str) -> Run:
+def add_server(env: Environment, name: str, *options: str, check: bool = True) -> Run:
     """Run add_server.yml with an inventory in which the name m2 belongs to the host s2, and the name m3 to the old m2."""
     hosts = {"m2": {"ansible_host": env.address("s2")}} | ({"m3": {"ansible_host": env.address("m2")}} if name == "m3" else {})
     inventory = env.state / "replaced.json"
     inventory.write_text(json.dumps({"sso_servers": {"hosts": hosts}}), encoding="utf-8")
     with env.using(inventories=[*env.inventories, inventory]):
-        return env.run_playbook("add_server", "-e", f"sso_new_server={name}", *options)
+        return env.run_playbook("add_server", "-e", f"sso_new_server={name}", *options, check=check)
 
 
 def reports_removal(env: Environment, host: str) -> bool:
@@ -52,6 +52,11 @@ def test_removal_of_a_host_that_may_come_back_is_refused(env: Environment) -> No
     refusal = env.run_failing_playbook("remove_server", "-e", "sso_removed_server=m2", "-e", "sso_rotate=no")
     assert "sso_server_is_gone=true" in refusal.text
     assert refusal.changed == 0
+
+
+def test_new_machine_under_the_name_of_the_dead_one_is_refused(env: Environment) -> None:
+    refusal = add_server(env, "m2", check=False)
+    assert ("m2 is a new machine under the name of an enrolled server" in refusal.text, refusal.changed) == (True, 0)
 
 
 def test_dead_host_is_removed_and_the_secret_is_rotated_while_another_server_is_off(env: Environment, unrestarted_servers: list[str]) -> None:

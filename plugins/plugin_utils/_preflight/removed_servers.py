@@ -4,11 +4,22 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Keeps a run from setting up a removed server only because the inventory still has it."""
+"""Keeps a run from setting up a removed server only because the inventory still has it, or a new machine beside the old one."""
 
 import typing as t
 
 HostState = t.Mapping[str, t.Any]
+
+
+def rebuilt_server_errors(*, states: t.Sequence[HostState], servers: t.Mapping[str, HostState], removed: str = "") -> list[str]:
+    """The servers admit each other by name. So the old machine of a rebuilt server would get every later master secret. This run removes `removed`."""
+    enrolled = {server["name"] for state in states for server in state.get("servers") or ()}
+    return [
+        f"{name} is a new machine under the name of an enrolled server, whose old machine would still get the master secret. First run"
+        f" remove_server.yml -e sso_removed_server={name}"
+        for name, state in servers.items()
+        if name in enrolled - {removed} and (host := state.get("host")) and not host["has_key"] and not host["ledger"]["environments"]
+    ]
 
 
 def removed_server_errors(*, states: t.Sequence[HostState], servers: t.Mapping[str, HostState], is_restoring: bool) -> list[str]:

@@ -17,7 +17,7 @@ from ansible_collections.holdfast.sso.plugins.action.ca import ActionModule
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison
 from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, ca_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.removed_servers import removed_server_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.removed_servers import rebuilt_server_errors, removed_server_errors
 
 NOW = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
 FILES = ControlNodeFiles(t.cast("t.Any", None))  # no file is encrypted
@@ -109,6 +109,15 @@ def test_no_run_sets_up_a_removed_server(change: dict[str, t.Any], refused_by: s
     for run in ("site", "restore"):
         errors = removed_server_errors(states=list(servers.values()), servers=servers, is_restoring=run == "restore")
         assert bool(errors) == (run in refused_by)
+
+
+@pytest.mark.parametrize(
+    ("name", "has_key", "ledger", "is_refused"), [("s1", False, {}, True), ("s2", False, {}, False), ("s1", True, {}, False), ("s1", False, {"e1": {}}, False)]
+)
+def test_new_machine_takes_no_name_of_an_enrolled_server(name: str, has_key: bool, ledger: dict[str, t.Any], is_refused: bool) -> None:
+    servers: dict[str, t.Any] = {name: {"host": {"has_key": has_key, "ledger": {"environments": ledger}}}, "off": {}}
+    errors = rebuilt_server_errors(states=[{"servers": [{"name": "s1"}, {"name": "off"}]}], servers=servers)
+    assert [f"sso_removed_server={name}" in each for each in errors] == [True] * is_refused
 
 
 @pytest.mark.parametrize("trusted", [("ca", "ca-new"), ("ca-new",)])
