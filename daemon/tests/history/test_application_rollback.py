@@ -158,7 +158,7 @@ def test_undelete_brings_back_only_what_was_deleted_with_the_application(on_serv
     on_servers(scenario)
 
 
-def test_application_that_was_created_again_is_replaced_only_by_a_rollback(on_servers: OnServers) -> None:
+def test_application_that_was_created_again_is_replaced_only_after_its_deletion(on_servers: OnServers) -> None:
     async def scenario(m1: Host, _: Host) -> None:
         await write(m1, "in", {"password": "right"})
         time = now()
@@ -168,6 +168,9 @@ def test_application_that_was_created_again_is_replaced_only_by_a_rollback(on_se
             await roll_back(m1, "store", None)
         with pytest.raises(Forbidden):
             await roll_back(m1, "store", time, OWNER)
+        with pytest.raises(WouldLoseData, match="could decrypt its ciphertexts"):
+            await roll_back(m1, "store", time)
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
         await roll_back(m1, "store", time)
         await write(m1, "in", {"password": "new"})
         assert (await m1.history.get_config_version(OWNER, "store", "in", 1, reveal=True)).properties == {"password": "right"}
@@ -184,6 +187,7 @@ def test_grants_of_a_later_application_do_not_get_the_restored_values(on_servers
             await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
             await define(m1, "store")
             grants.put(GRANT._replace(unit=unit), dry_run=False)
+        await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
         await roll_back(m1, "store", time)
         assert grants.list_grants("store") == [GRANT]
 
@@ -362,9 +366,10 @@ def test_dry_run_and_default_rollback_ignore_the_other_application_with_this_nam
         await load(m1, {"user:bob": "account"}, "of bob")
         UnitCredentialRepository(m1.database).put(GRANT, dry_run=False)
         for name in ("people", "store"):
+            await m1.applications.delete(ADMIN, name, with_data=True, dry_run=False)
             plan, done = await roll_back(m1, name, time, dry_run=True), await roll_back(m1, name, time)
             assert (plan.changes, [each.step for each in plan.entries]) == (done.changes, [each.step for each in done.entries])
-        assert f"unit {GRANT.unit} no longer gets {GRANT.source} as {GRANT.credential}" in done.changes
+        assert UnitCredentialRepository(m1.database).list_grants("store") == []
         assert (await m1.history.rollback(ADMIN, config("in"), None, None, dry_run=True)).step.target == 2
         with pytest.raises(VersionNotFound, match="belongs to another application"):
             await m1.history.rollback(OWNER, config("in"), 3, None, dry_run=True)

@@ -127,31 +127,15 @@ class ApplicationService(ServiceBase):
         permit, right = self._authorize_change(call, before, after)
         is_undoable = before is None or (before.history.versions > 1 and before.history.days > 0)
         if before is not None and before.created_at != after.created_at:
-            return await self._replace_namesake(call, before, old, is_undoable=is_undoable, dry_run=dry_run)
+            raise WouldLoseData(
+                f"another application has the name {before.name} now. The users of the old one could decrypt its ciphertexts",
+                next_step=f"if you mean it, first delete it with `ssoctl application delete {before.name} --with-data`",
+            )
         usage, plan = await self._plan(before, after, accept_loss=is_undoable)
         if plan.changes and not dry_run:
             permit.audit(right, after.name)
             await self._store(permit, before, after, usage, old.version)
         return plan
-
-    async def _replace_namesake(
-        self, call: Call, before: Application, old: Application, *, is_undoable: bool, dry_run: bool
-    ) -> Plan:
-        """`old` is another application that had this name. Delete the present one first, so that its data stays its own."""
-        counts = (await self._executor(self._repository.count_data, before.name)).all
-        losses = describe_data_deletions(counts)
-        if not is_undoable and (counts.configs or counts.mappings):
-            raise WouldLoseData(
-                f"another application has the name {before.name} now, and its history would not keep its data",
-                next_step=f"raise its limits, or delete it with `ssoctl application delete {before.name} --with-data`",
-                conditions=losses,
-            )
-        await self.delete(call, before.name, with_data=True, dry_run=dry_run)
-        created = await self.restore(call, None, old, dry_run=dry_run)
-        return Plan(
-            changes=[f"the other application that has the name {before.name} now is deleted", *losses, *created.changes],
-            destroys=[],
-        )
 
     def _authorize_change(self, call: Call, before: Application | None, after: Application) -> tuple[Permit, str]:
         # Administrators of an application can change its users, but not its other properties.
