@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from api_requests import Files
 from servers import Server
 
@@ -107,3 +108,19 @@ def test_patch_removes_only_the_fields_that_are_null(m1: Server) -> None:
     m1.ok("POST", path := "/v1/secret/data/three/in", {"data": {"a": "1", "b": "1", "c": "1"}})
     m1.ok("PATCH", path, {"data": {"a": "2", "b": None}})
     assert m1.ok("GET", path)["data"]["data"] == {"a": "2", "c": "1"}
+
+
+@pytest.mark.parametrize(("method", "route", "body"), [("POST", "destroy", {"versions": [2]}), ("DELETE", "metadata", None)])
+def test_destroy_reaches_the_copy_in_a_pending_value(m1: Server, method: str, route: str, body: object) -> None:
+    config = f"/v1/applications/{route}/config/db"
+    m1.ok(
+        "PUT",
+        f"/v1/applications/{route}",
+        {"enabled": True, "users": ["group:root"], "fields": [{"name": "password", "masked": True}]},
+    )
+    m1.ok("PUT", config, {"properties": {"password": "first"}})
+    m1.ok("POST", f"{config}/stage", {"properties": {"password": "leaked"}})
+    m1.ok("POST", f"{config}/activate", {})
+    m1.ok("PUT", config, {"properties": {"password": "last"}})
+    assert m1.call(method, f"/v1/secret/{route}/{route}/db", body)[0] == 204
+    assert [each["state"] for each in m1.ok("GET", f"{config}.next/history")["versions"]] == ["destroyed"]

@@ -280,8 +280,8 @@ class HistoryService(ServiceBase):
         self, call: Call, entry: Entry, numbers: Collection[int] | None, *, dry_run: bool, like_openbao: bool = False
     ) -> DestroyedVersions:
         """Remove versions for good, or all if `numbers` is None. Refuses the current version, and one that has never existed. With
-        `like_openbao`, it deletes the entry for the former, and ignores the latter. Without it, it also refuses to leave a
-        destroyed value in another old version.
+        `like_openbao`, it deletes the entry for the former, and ignores the latter. It then also destroys the copies in ended
+        pending values, which OpenBao lacks. Without it, it refuses to leave a destroyed value in another old version.
         """
         permit, application = await self._authorize_change(call, entry, destroys=True)
         history = await self._read(permit, application, entry)
@@ -298,19 +298,23 @@ class HistoryService(ServiceBase):
         if not like_openbao and max(numbers, default=0) > max(each.number for each in history.versions):
             raise history.gone_error(max(numbers), "does not exist, and nothing was destroyed")
         destroyed, same_values, same_pending = sorted(stored.intersection(numbers)), list[int](), list[int]()
-        if destroyed and not like_openbao:
+        if destroyed:
             permit.audit("compare old versions", str(entry), self._node.keyring_for_decryption().current.id.hex())
             own, pending = await self._executor(self._repository.read_digests, application, entry)
             own = own._replace(by_version={number: each for number, each in own.by_version.items() if number in stored})
-            _require_no_old_copies(entry, destroyed, find_old_copies(own, pending, destroyed))
             same_values, same_pending = find_copies(own, pending, destroyed)
+            if not like_openbao:
+                _require_no_old_copies(entry, destroyed, find_old_copies(own, pending, destroyed))
+            elif not dry_run and (ended := [each for each in same_pending if each != pending.current]):
+                await self._destroy(permit, entry._replace(name=entry.name + PENDING_SUFFIX), ended, include_current=False)
         if destroyed and not dry_run:
-            for number in destroyed:
-                permit.audit("destroy version", f"{entry} version {number}")
-            destroyed = await self._executor(
-                self._repository.destroy, entry, destroyed, self._author(permit), include_current=like_openbao
-            )
+            destroyed = await self._destroy(permit, entry, destroyed, include_current=like_openbao)
         return DestroyedVersions(destroyed, same_values, same_pending)
+
+    async def _destroy(self, permit: Permit, entry: Entry, numbers: list[int], *, include_current: bool) -> list[int]:
+        for number in numbers:
+            permit.audit("destroy version", f"{entry} version {number}")
+        return await self._executor(self._repository.destroy, entry, numbers, self._author(permit), include_current=include_current)
 
 
 def _require_no_old_copies(entry: Entry, destroyed: list[int], copies: Copies) -> None:
