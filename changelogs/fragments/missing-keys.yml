@@ -22,8 +22,10 @@ breaking_changes:
   - >-
     With an event listener, ``rotate_ca.yml`` stops before each step that would cut it off. Do what the message says, and repeat the step.
   - >-
-    An import leaves out deleted mappings and pending values, and an entry whose password was changed in its target or destroyed.
-    To get them back, add ``--with-rights``.
+    An import leaves out deleted mappings, unless you add ``--with-rights``. It leaves out an entry whose password was destroyed, or changed in its
+    target or by its user, unless you add ``--with-old-passwords``.
+  - >-
+    ``ssoctl application rollback`` no longer deletes another application that has got the name since. Delete that one first.
   - >-
     A new delivery without ``restart`` refuses to take an existing file away from its readers by default. Write ``owner``, ``group`` and ``mode``.
   - >-
@@ -31,6 +33,11 @@ breaking_changes:
   - >-
     ``change_password.yml`` refuses if a unit loads the value through a grant, or a host's deliveries are stopped. Both kept the old password.
     Name them in ``sso_unchecked_hosts``, and restart them after the run.
+  - >-
+    ``site.yml`` and ``add_server.yml`` refuse a new machine under the name of an enrolled server, because the old machine still got every master
+    secret. Run ``remove_server.yml`` first. They also refuse a copy of a server that has kept its key. Delete the key on the copy.
+  - >-
+    ``issue_certificate.yml`` refuses to give a program a second valid key, because the first one could no longer be revoked. Revoke it first.
   - >-
     A rollback keeps a later mapping that is disabled, and a later configuration or field whose password a target may have. Delete those yourself.
   - >-

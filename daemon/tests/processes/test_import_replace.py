@@ -11,7 +11,7 @@ from typing import Any
 
 import forked
 import pytest
-from servers import Fleet, Server
+from servers import OWN_GROUP, OWN_USER, Fleet, Server
 
 CANARY = "canary-value-71c4"
 STORE, ERP = "/v1/applications/store", "/v1/applications/erp"
@@ -252,9 +252,11 @@ def test_import_brings_no_deleted_mapping_and_no_destroyed_password_back(m1: Ser
     m1.ok("PUT", STORE + "/config/leaked", {"properties": {"password": CANARY}})
     m1.ok("PUT", STORE + "/config/mistaken", {"properties": {"password": CANARY}})
     m1.ok("PUT", STORE + "/config/rotated", {"properties": {"password": CANARY}})
+    m1.ok("PUT", STORE + "/unit-credentials/job.service/pw", {"config": "rotated", "field": "password"})
     m1.ok("POST", STORE + "/config/rotated/stage", {"generate": {"password": {}}})
     assert ssoctl(m1, "export", "--output", tmp_path / "store.yml").returncode == 0
     m1.ok("POST", STORE + "/config/rotated/activate", {})
+    m1.ok("DELETE", STORE + "/unit-credentials/job.service/pw")
     for path in (f"{ERP}/mappings/user:bob", *(f"{STORE}/config/{name}" for name in ("leaked", "mistaken", "rotated"))):
         m1.ok("DELETE", path)
     m1.ok("POST", STORE + "/config/leaked/destroy", {"versions": [1]})
@@ -265,12 +267,19 @@ def test_import_brings_no_deleted_mapping_and_no_destroyed_password_back(m1: Ser
 
     done = ssoctl(m1, "import", tmp_path / "store.yml")
     assert (done.returncode, names()) == (1, ["db", "mistaken", "user:ann"])
-    assert "ssoctl mapping undelete erp user:bob" in done.stderr and "store/leaked: it is deleted now" in done.stderr
-    assert ssoctl(m1, "import", tmp_path / "store.yml", "--with-rights").returncode == 0
+    assert (
+        "ssoctl mapping undelete erp user:bob" in done.stderr
+        and "store/leaked: its password was changed or destroyed" in done.stderr
+    )
+    assert ssoctl(m1, "import", tmp_path / "store.yml", "--with-rights").returncode == 1
+    assert names() == ["db", "mistaken", "user:ann", "user:bob"]
+    assert ssoctl(m1, "import", tmp_path / "store.yml", "--with-old-passwords").returncode == 0
     assert names() == ["db", "leaked", "mistaken", "rotated", "rotated.next", "user:ann", "user:bob"]
 
 
 def test_replace_undoes_no_change_of_password_and_no_destruction(m1: Server, tmp_path: Path) -> None:
+    m1.ok("PUT", ERP, DEFINITION | {"type": "individual", "users": [OWN_GROUP]})
+    m1.ok("PUT", f"{ERP}/mappings/{OWN_USER}", {"external_id": "OWN", "credentials": {"password": CANARY}})
     assert ssoctl(m1, "export", "--output", tmp_path / "old.yml").returncode == 0
     m1.ok("POST", STORE + "/config/db/stage", {"properties": {"password": "in the target"}})
     m1.ok("POST", STORE + "/config/db/activate", {})
@@ -278,9 +287,12 @@ def test_replace_undoes_no_change_of_password_and_no_destruction(m1: Server, tmp
         m1.ok("PUT", f"{ERP}/mappings/user:{name}", {"external_id": name.upper(), "credentials": {"password": "new"}})
     m1.ok("POST", f"{ERP}/mappings/user:bob/destroy", {"versions": [1]})
 
-    done = ssoctl(m1, "import", tmp_path / "old.yml", "--replace")
-    assert (done.returncode, done.stderr.count("it keeps its values")) == (1, 2)
+    m1.ok("PUT", ERP + "/mapping", {"credentials": {"password": "my own"}})
+
+    done = ssoctl(m1, "import", tmp_path / "old.yml", "--replace", "--with-rights")
+    assert (done.returncode, done.stderr.count("its password was changed or destroyed")) == (1, 3)
     assert m1.ok("GET", STORE + "/config/db?reveal=true")["properties"]["password"] == "in the target"
-    assert [each["version"] for each in m1.ok("GET", ERP + "/mappings")["mappings"]] == [3, 2]
+    versions = {each["principal"]: each["version"] for each in m1.ok("GET", ERP + "/mappings")["mappings"]}
+    assert versions == {"user:ann": 3, "user:bob": 2, OWN_USER: 2}
     assert ssoctl(m1, "export", "--output", tmp_path / "new.yml").returncode == 0
     assert ssoctl(m1, "import", tmp_path / "new.yml", "--replace").returncode == 0

@@ -15,19 +15,18 @@ from ssod.core.field_dates import date_changes, next_dates
 from ssod.core.history import diff_fields
 from ssod.db.signing.tables import MAPPINGS
 from ssod.errors import Rejected
-from ssod.export.import_repository import ReplacedRows, StoreRows
+from ssod.export.import_repository import ReplacedRows, RetiredEntries, StoreRows
 from ssod.export.rows import config_label, mapping_label, unit_credential_label
-from ssod.export.withheld_rights import Withdrawn
 from ssod.schemas.export import Replacement
 
 
 class ImportComparison:
     """After `compare`, each imported entry is in `new` or in `different`, or is counted in `unchanged`. `replacements` describes
-    those in `different`. A value that cannot be decrypted adds a sentence to `conditions`. An entry in `retired` keeps its
-    values if those of the import differ, and is described in `withheld` instead.
+    those in `different`. A value that cannot be decrypted adds a sentence to `conditions`. An entry in `retired` gets no
+    other values, and is described in `withheld` instead.
     """
 
-    def __init__(self, existing: StoreRows, keyring: Keyring | None, conditions: list[str], retired: Withdrawn) -> None:
+    def __init__(self, existing: StoreRows, keyring: Keyring | None, conditions: list[str], retired: RetiredEntries) -> None:
         self._existing = existing
         self._retired = retired
         self.withheld: list[Replacement] = []
@@ -54,7 +53,9 @@ class ImportComparison:
         return bool(changes)
 
     def _withhold(self, section: str, label: str) -> None:
-        sentence = "it keeps its values, because a password was changed or destroyed, and the file may have the old one"
+        sentence = (
+            "its password was changed or destroyed, and the file may have the old one; to take that, add --with-old-passwords"
+        )
         self.withheld.append(Replacement(section, label, [sentence]))
 
     def _compare_applications(self, imported: StoreRows, new: StoreRows, different: ReplacedRows) -> None:
@@ -84,11 +85,11 @@ class ImportComparison:
             key = (config.application, config.name)
             label, stored = config_label(*key), existing.get(key)
             changes = self._compare_values(label, partial(config_place, *key), stored.envelopes if stored else {}, config.envelopes)
+            if changes and key in self._retired.configs:
+                self._withhold("configs", label)
+                continue
             if stored is None:
                 new.configs.append(config)
-                continue
-            if changes and ("config", *key) in self._retired:
-                self._withhold("configs", label)
                 continue
             # The time does not matter: a duration counts as a change only if it is another one.
             dates = next_dates(stored.notes.dates, config.notes.dates, (), stored.notes.certificates, 0)
@@ -103,11 +104,11 @@ class ImportComparison:
             (mapping, envelopes), key = owned.sealed, (owned.application, owned.sealed.mapping.principal)
             label, stored = mapping_label(*key), existing.get(key)
             changes = self._compare_values(label, partial(credential_place, *key), stored.envelopes if stored else {}, envelopes)
+            if changes and key in self._retired.mappings:
+                self._withhold("mappings", label)
+                continue
             if stored is None:
                 new.mappings.append(owned)
-                continue
-            if changes and ("mapping", *key) in self._retired:
-                self._withhold("mappings", label)
                 continue
             changes += _compare_attributes(stored.mapping, mapping, MAPPINGS.signed_columns)
             if self._differs("mappings", label, [sentence for _unused, sentence in changes]):

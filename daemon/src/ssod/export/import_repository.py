@@ -10,7 +10,7 @@ from datetime import datetime
 from functools import partial
 from typing import NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, exists, or_, select
+from sqlalchemy import ColumnElement, Connection, exists, func, or_, select
 
 from ssod.access.repository import read_role_members, write_role_members
 from ssod.applications.config_repository import config_from_row
@@ -38,6 +38,7 @@ from ssod.db.signing.tables import CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS,
 from ssod.errors import VersionConflict
 from ssod.mappings.repository import attributes_of, mapping_from_row, release_accounts
 
+_H = t.history.c
 _ENTRY_KINDS: tuple[EntryKind, ...] = ("config", "mapping")
 
 
@@ -68,6 +69,9 @@ class StoreRows(NamedTuple):
             names |= {each.application for each in owned}
         return names
 
+    def mapping_keys(self) -> set[Key]:
+        return {(each.application, each.sealed.mapping.principal) for each in self.mappings}
+
     def names_with_data(self) -> set[str]:
         """The names of the applications that have a configuration or a mapping in these rows."""
         return {config.application for config in self.configs} | {mapping.application for mapping in self.mappings}
@@ -80,6 +84,15 @@ class ReplacedRows(NamedTuple):
 
     rows: StoreRows
     before: StoreRows
+
+
+class RetiredEntries(NamedTuple):
+    """The entries for which a file may have a password that must not come back. A version was destroyed, the password was changed
+    in its target or by the mapping's own user, or it was a pending value.
+    """
+
+    configs: Collection[Key] = ()
+    mappings: Collection[Key] = ()
 
 
 class NewVersion(NamedTuple):
@@ -137,33 +150,26 @@ class ImportRepository(Repository):
             stored = read_applications(connection, names)
             return stored, find_used_names(connection, set(names) - {each.name for each in stored})
 
-    def find_withdrawn(self, imported: StoreRows, existing: StoreRows) -> set[tuple[EntryKind, str, str]]:
-        """The entries whose values in the file may be retired: those with a destroyed version, with a change of password in their
-        target, and pending values that have ended. Also the missing mappings that somebody has deleted.
-        """
+    def find_deleted_mappings(self, imported: StoreRows, existing: StoreRows) -> set[Key]:
+        """The mappings of the import that somebody has deleted."""
+        return self._find_in_history("mapping", imported.mapping_keys() - existing.mapping_keys(), _H.action == "delete")
 
-        def list_keys(rows: StoreRows, kind: EntryKind) -> set[Key]:
-            if kind == "config":
-                return {(each.application, each.name) for each in rows.configs}
-            return {(each.application, each.sealed.mapping.principal) for each in rows.mappings}
-
-        found, columns = set[tuple[EntryKind, str, str]](), t.history.c
-        is_deleted = columns.action == "delete"
-        is_retired = or_(
-            columns.action == "destroy", columns.fields.endswith(TARGET_CHANGE), is_deleted & columns.name.endswith(PENDING_SUFFIX)
+    def find_retired(self, imported: StoreRows, existing: StoreRows) -> RetiredEntries:
+        is_destroyed, is_own = _H.action == "destroy", func.lower(_H.caller) == func.lower(_H.name)
+        has_ended = (_H.action == "delete") & _H.name.endswith(PENDING_SUFFIX)
+        configs = {(each.application, each.name) for each in imported.configs}
+        return RetiredEntries(
+            self._find_in_history("config", configs, is_destroyed | has_ended | _H.fields.endswith(TARGET_CHANGE)),
+            self._find_in_history("mapping", imported.mapping_keys(), is_destroyed)
+            | self._find_in_history("mapping", existing.mapping_keys(), is_own),
         )
-        questions: list[tuple[EntryKind, set[Key], ColumnElement[bool]]] = [
-            ("config", list_keys(imported, "config"), is_retired),
-            ("mapping", list_keys(existing, "mapping"), columns.action == "destroy"),
-            ("mapping", list_keys(imported, "mapping") - list_keys(existing, "mapping"), is_deleted),
-        ]
+
+    def _find_in_history(self, kind: EntryKind, keys: set[Key], condition: ColumnElement[bool]) -> set[Key]:
+        if not keys:
+            return set()
+        query = select(_H.application, _H.name).where(_H.kind == kind, condition)
         with index_scan_transaction(self._database) as connection:
-            for kind, keys, condition in questions:
-                if keys:
-                    query = select(columns.application, columns.name).where(columns.kind == kind, condition)
-                    rows = connection.execute(where_any_pair(connection, query, columns.application, columns.name, keys))
-                    found.update((kind, application, name) for application, name in rows)
-        return found
+            return set(map(tuple, connection.execute(where_any_pair(connection, query, _H.application, _H.name, keys))))
 
     def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
         """The principal to which each of these accounts belongs. Use this only if an account may belong to only one principal."""

@@ -28,7 +28,7 @@ from ssod.db.records import Application
 from ssod.errors import ImportRefused, WouldLockOutCaller
 from ssod.export.comparison import ImportComparison
 from ssod.export.document import ImportRequest
-from ssod.export.import_repository import ImportRepository, ReplacedRows, StoreRows
+from ssod.export.import_repository import ImportRepository, ReplacedRows, RetiredEntries, StoreRows
 from ssod.export.rows import (
     count_store_rows,
     exported_store_to_rows,
@@ -62,7 +62,14 @@ class StoreImporter(ServiceBase):
         self._encryption = encryption
 
     async def import_store(
-        self, call: Call, request: ImportRequest, *, replace: bool, dry_run: bool, with_rights: bool = False
+        self,
+        call: Call,
+        request: ImportRequest,
+        *,
+        replace: bool,
+        dry_run: bool,
+        with_rights: bool = False,
+        with_old_passwords: bool = False,
     ) -> Imported:
         """Import all selected entries, or none. Raises ImportRefused, which lists every condition that prevents the import."""
         permit = self._authorizer.authorize(call, "import store", audit="later")
@@ -75,11 +82,13 @@ class StoreImporter(ServiceBase):
         conditions += find_import_errors(store, imported, applications)
         conditions += await self._account_conflicts(imported, applications)
         limiter = ImportLimiter(existing, deleted)
-        withdrawn = () if with_rights else await self._executor(self._repository.find_withdrawn, imported, existing)
+        retired = (
+            RetiredEntries() if with_old_passwords else await self._executor(self._repository.find_retired, imported, existing)
+        )
         if not with_rights:
-            imported = limiter.limit(imported, withdrawn)
+            imported = limiter.limit(imported, await self._executor(self._repository.find_deleted_mappings, imported, existing))
         keyring = self._node.keyring_for_decryption() if _has_encrypted_values(imported, existing) else None
-        comparison = ImportComparison(existing, keyring, conditions, withdrawn if replace else ())
+        comparison = ImportComparison(existing, keyring, conditions, retired)
         await comparison.compare(imported)
         new, different = comparison.new, comparison.different
         if replace:

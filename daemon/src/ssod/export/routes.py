@@ -12,6 +12,7 @@ from ssod.schemas.export import Imported
 
 EXPORT_CURSOR_PARAMETER = QueryParameter("after", str, "The `next` of the page before; the first page without it.")
 REPLACE_PARAMETER = QueryParameter("replace", bool, "Replace entries that exist and are different, instead of refusing them.")
+WITH_OLD_PASSWORDS_PARAMETER = QueryParameter("with_old_passwords", bool, "Also take passwords that were changed or destroyed.")
 WITH_RIGHTS_PARAMETER = QueryParameter("with_rights", bool, "Also give the rights in the export, even those that were taken away.")
 
 
@@ -36,7 +37,7 @@ class ExportRoutes(RouteGroup):
         "/v1/import",
         "Import an exported store: all entries, or none",
         "import store",
-        query=(DRY_RUN_PARAMETER, REPLACE_PARAMETER, WITH_RIGHTS_PARAMETER),
+        query=(DRY_RUN_PARAMETER, REPLACE_PARAMETER, WITH_RIGHTS_PARAMETER, WITH_OLD_PASSWORDS_PARAMETER),
         problems=(ImportRefused, *WRITE_ERRORS),
         max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
     )
@@ -47,4 +48,5 @@ class ExportRoutes(RouteGroup):
             replace=request.query_flag("replace"),
             dry_run=request.query_flag("dry_run"),
             with_rights=request.query_flag("with_rights"),
+            with_old_passwords=request.query_flag("with_old_passwords"),
         )

@@ -4,13 +4,11 @@ import shlex
 from collections.abc import Collection, Iterator
 
 from ssod.applications.withheld_rights import limit_rights, without_rights
-from ssod.db.records import Application, ConfigRecord, UnitCredential
+from ssod.db.pagination import Key
+from ssod.db.records import Application, UnitCredential
 from ssod.export.import_repository import MappingWithApplication, StoreRows
-from ssod.export.rows import config_label, mapping_label, unit_credential_label
+from ssod.export.rows import mapping_label, unit_credential_label
 from ssod.schemas.export import Replacement
-
-# The kind, the application and the name of each entry that must not come back unasked.
-Withdrawn = Collection[tuple[str, str, str]]
 
 
 class ImportLimiter:
@@ -21,12 +19,12 @@ class ImportLimiter:
         self._deleted = deleted
         self.withheld: list[Replacement] = []
 
-    def limit(self, imported: StoreRows, withdrawn: Withdrawn) -> StoreRows:
+    def limit(self, imported: StoreRows, deleted_mappings: Collection[Key]) -> StoreRows:
         return StoreRows(
             list(self._limit_applications(imported)),
             self._limit_roles(imported),
-            list(self._limit_configs(imported, withdrawn)),
-            list(self._limit_mappings(imported, withdrawn)),
+            imported.configs,
+            list(self._limit_mappings(imported, deleted_mappings)),
             list(self._limit_unit_credentials(imported)),
         )
 
@@ -60,24 +58,11 @@ class ImportLimiter:
             self._record("roles", f"role {role}", withheld)
         return roles
 
-    def _limit_configs(self, imported: StoreRows, withdrawn: Withdrawn) -> Iterator[ConfigRecord]:
-        existing = {(each.application, each.name) for each in self._existing.configs}
-        for each in imported.configs:
-            if ("config", each.application, each.name) in withdrawn and (each.application, each.name) not in existing:
-                command = shlex.join(["ssoctl", "config", "undelete", each.application, each.name])
-                sentence = f"it is deleted now, and the file may have a retired password; for its last version, run `{command}`"
-                self._record("configs", config_label(each.application, each.name), [sentence])
-            else:
-                yield each
-
-    def _limit_mappings(self, imported: StoreRows, withdrawn: Withdrawn) -> Iterator[MappingWithApplication]:
+    def _limit_mappings(self, imported: StoreRows, deleted_mappings: Collection[Key]) -> Iterator[MappingWithApplication]:
         existing = {(each.application, each.sealed.mapping.principal): each.sealed.mapping for each in self._existing.mappings}
         for each in imported.mappings:
             mapping, withheld = each.sealed.mapping, []
-            if ("mapping", each.application, mapping.principal) in withdrawn and (
-                each.application,
-                mapping.principal,
-            ) not in existing:
+            if (each.application, mapping.principal) in deleted_mappings:
                 command = shlex.join(["ssoctl", "mapping", "undelete", each.application, mapping.principal])
                 sentence = f"it is deleted now; to change that, run `{command}`"
                 self._record("mappings", mapping_label(each.application, mapping.principal), [sentence])

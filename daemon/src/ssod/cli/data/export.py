@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 from urllib.parse import urlencode
@@ -71,6 +72,12 @@ def import_store(  # noqa: PLR0913  the parameters are the flags
     with_rights: Annotated[
         bool, typer.Option("--with-rights", help="Also give the rights in the file, even those that were taken away since.")
     ] = False,
+    with_old_passwords: Annotated[
+        bool,
+        typer.Option(
+            "--with-old-passwords", help="Also take passwords that were destroyed, or changed in their target or by their user."
+        ),
+    ] = False,
     dry_run: DryRun = False,
     as_json: AsJson = False,
 ) -> None:
@@ -79,21 +86,21 @@ def import_store(  # noqa: PLR0913  the parameters are the flags
     Existing entries are left alone if they are equal. If one is different, the import is refused, unless you give --replace. An
     import deletes no entry. Without --with-rights, it gives no right, except in an application with a new name.
     """
-    session = get_session(context)
+    new_run = partial(ImportRun, get_session(context), str(file), with_rights=with_rights, with_old_passwords=with_old_passwords)
     with open_seekable(file) as stream:
         with progress_bar(stream_size(stream), "entries read", quiet=as_json) as advance:
             entries = ExportFile(file, stream, advance, only or ())
         if replace and not dry_run:
             # Otherwise, a file of another environment would replace applications and roles before ssod refuses its first value.
-            ImportRun(session, str(file), replace=True, dry_run=True, with_rights=with_rights).import_file(entries, quiet=as_json)
-        run = ImportRun(session, str(file), replace=replace, dry_run=dry_run, with_rights=with_rights)
+            new_run(replace=True, dry_run=True).import_file(entries, quiet=as_json)
+        run = new_run(replace=replace, dry_run=dry_run)
         run.import_file(entries, quiet=as_json)
     if as_json:
         report = {"created": run.created, "unchanged": run.unchanged, "replaced": run.replaced, "replacements": run.replacements}
         print_indented_json(msgspec.json.encode(report | {"withheld": run.withheld}))
     else:
         _print_import_report(run, replace=replace, dry_run=dry_run)
-    run.require_nothing_withheld("give those that you want one by one, or all with --with-rights")
+    run.require_nothing_withheld("give the rights that you want one by one, or all with --with-rights")
 
 
 def _print_import_report(run: "ImportRun", *, replace: bool, dry_run: bool) -> None:
@@ -114,14 +121,20 @@ class ImportRun:
     """The progress of an import."""
 
     def __init__(
-        self, session: CliSession, source: str, *, dry_run: bool, replace: bool = False, with_rights: bool = False
+        self,
+        session: CliSession,
+        source: str,
+        *,
+        dry_run: bool,
+        replace: bool = False,
+        with_rights: bool = False,
+        with_old_passwords: bool = False,
     ) -> None:
         self._client = session.client
         self._steps = session.steps
         self._source = source
         self._dry_run = dry_run
-        self._replace = replace
-        self._with_rights = with_rights
+        self._flags = {"replace": replace, "with_rights": with_rights, "with_old_passwords": with_old_passwords}
         self.created, self.replaced, self.unchanged = (dict.fromkeys(Counts.__struct_fields__, 0) for _unused in range(3))
         self.replacements: list[Replacement] = []
         self.withheld: list[Replacement] = []
@@ -144,13 +157,13 @@ class ImportRun:
     def require_nothing_withheld(self, next_step: str) -> None:
         if self.withheld:
             raise CommandRefused(
-                f"everything else {'would be' if self._dry_run else 'is'} imported, but not these rights",
+                f"everything else {'would be' if self._dry_run else 'is'} imported, but not these rights and passwords",
                 conditions=[f"{each.entry}: {sentence}" for each in self.withheld for sentence in each.changes],
                 next_step=next_step,
             )
 
     def _keeps_application(self, application: str) -> bool:
-        if self._replace:
+        if self._flags["replace"]:
             return False
         if application not in self._exists:
             document = self._client.get_or_none(api_path("applications", application), dict, "application-not-found")
@@ -173,8 +186,7 @@ class ImportRun:
             self.withheld += [each for each in response.withheld or () if each.section == batch.section]
 
     def _send_batch(self, batch: ImportBatch) -> Imported:
-        flags = {"replace": self._replace, "with_rights": self._with_rights}
-        path = api_path("import", query={name: "true" for name, is_set in flags.items() if is_set})
+        path = api_path("import", query={name: "true" for name, is_set in self._flags.items() if is_set})
         if self._dry_run:
             return self._client.preview_change("POST", path, batch.body, Imported).document
         check_command = "ssoctl export"
