@@ -138,6 +138,7 @@ def test_first_line_is_checked_after_older_files_were_deleted() -> None:
     """The first line contains the chain value of the line before it."""
     later = make(first=100, before="7" * 64)
     assert check(later) == []
+    assert check(later[2:]) == ["1: the beginning of this file is missing, up to line 101"]
     later[0] = later[0].replace(b"user:alice", b"user:mallo")
     assert check(later) == ["1: this line was edited"]
 

@@ -173,7 +173,8 @@ class AuditChainVerifier:
         if before is None:
             self.first_sequence = sequence
             chain = EMPTY_AUDIT_LOG_HEAD.chain if sequence == 1 else entry.line.after
-            return [f"{location}: this line was edited"] if chain and not entry.follows_chain_hash(chain) else []
+            problem = "this line was edited" if chain else f"the beginning of this file is missing, up to line {sequence - 1}"
+            return [] if chain and entry.follows_chain_hash(chain) else [f"{location}: {problem}"]
         if sequence == before.sequence + 1 and (
             entry.follows_chain_hash(before.chain) or entry.follows_chain_hash(self._expected_chain)
         ):

@@ -131,6 +131,7 @@ def test_verify_checks_files_of_another_host_against_the_database(fake: FakeSsod
     good, bad = (f"30:{log.heads[number].chain}" for number in (30, 29))
     assert ssoctl("audit", "verify", log.file, "--anchor", good).code == 0
     assert "was rewritten" in ssoctl("audit", "verify", log.file, "--anchor", bad).err
+    assert "cannot be checked" in ssoctl("audit", "verify", log.file, "--anchor", f"1:{log.heads[1].chain}").err
 
 
 def test_verify_only_warns_about_an_incomplete_last_line(fake: FakeSsod, ssoctl: Ssoctl, log: Log) -> None:

@@ -61,7 +61,8 @@ def verify(
 ) -> None:
     """Check whether lines were changed, removed, moved or inserted, and whether the end is missing. Exit code 1 if so."""
     client = get_session(context).client
-    anchors = {f"--anchor {text}": _parse_audit_anchor(text) for text in anchor or ()}
+    given = {f"--anchor {text}": _parse_audit_anchor(text) for text in anchor or ()}
+    anchors = dict(given)
     # First ask for the last line of the log, and then read the files. In the opposite order, lines that ssod writes in between
     # would seem to be missing.
     if files:
@@ -81,6 +82,11 @@ def verify(
         finding_count += len(problems)
         findings += problems[: MAX_PRINTED_AUDIT_FINDINGS - len(findings)]
     missing = checker.check_end_against_anchors()
+    # The anchors of the server itself may be older than the files that logrotate has kept.
+    too_old = {name for name, head in anchors.items() if head.sequence < (checker.first_sequence or 0)}
+    missing += [
+        f"{name} cannot be checked: the files begin with line {checker.first_sequence}" for name in sorted(too_old & given.keys())
+    ]
     if finding_count or missing:
         more = [f"and {finding_count - len(findings)} more"] if finding_count > len(findings) else []
         raise CliError(
@@ -93,7 +99,7 @@ def verify(
     summary = f"{checker.line_count} lines in {len(ordered)} file{'s' if len(ordered) != 1 else ''} are as ssod wrote them"
     echo(f"{summary}: {checker.first_sequence or 0} to {checker.head.sequence}")
     for name, head in anchors.items():
-        echo(f"{name} knows of line {head.sequence}")
+        echo(f"{name} knows of line {head.sequence}{', which is before these files' if name in too_old else ''}")
 
 
 @app.command()
