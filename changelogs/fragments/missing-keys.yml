@@ -50,6 +50,10 @@ security_fixes:
     ``site.yml`` gave the master secret to a removed server again if it was still in the inventory.
 bugfixes:
   - >-
+    ``ssoctl audit verify`` fails if the first lines of a file are missing, or if it cannot check an ``--anchor``.
+  - >-
+    The standbys send ``SsoDatabaseUnreachable`` if the master is lost while the database refuses writes. Nobody sent an event.
+  - >-
     ``ssoctl mapping load`` looks at all rows before it asks about removing credentials, and not only at the first 20.
   - >-
     A container that mounts ``/run/ssod`` reaches ``ssod`` again after a stop and a start.

@@ -21,6 +21,8 @@ from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, AlertThresholds
 from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
 from ssod.core.rights import RowId
 from ssod.db import schema as t
+from ssod.db.servers import ServerRepository
+from ssod.errors import DatabaseUnavailable
 
 pytestmark = pytest.mark.medium
 
@@ -204,6 +206,27 @@ def test_lost_database_is_reported_after_a_minute(run: Run, running: list[str], 
             ("SsoDatabaseUnreachable", name, is_firing) for name in senders for is_firing in (True, False)
         ]
         assert every[0].news[0].began_at == every[0].news[1].began_at
+
+    run(scenario)
+
+
+def test_standby_without_a_master_reports_a_database_that_only_reads(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each read that succeeds must not begin the minute anew."""
+
+    def refuse(*_: object) -> None:
+        raise DatabaseUnavailable("it is read-only")
+
+    async def scenario(world: World) -> None:
+        _m1, m2 = await create_alerters(world, "m1", "m2")
+        world.network.disconnected.add("m1")
+        monkeypatch.setattr(ServerRepository, "store_report", refuse)
+        for _ in range(3):
+            await m2.host.ha.heartbeat.force_report()
+            await m2.host.ha.node_sync.sync()
+            assert m2.host.node.state.database_error is None
+            await check_all([m2])
+            world.clock.seconds += 30
+        assert ("SsoDatabaseUnreachable", "m2", True) in m2.sent_alerts
 
     run(scenario)
 

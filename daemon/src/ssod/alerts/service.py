@@ -69,7 +69,9 @@ class AlertService:
         is_database_lost = state.database_error is not None
         self._notify_without_database(ALERT_ROWS_REJECTED, is_active=bool(self._node.rights.problems))
         self._notify_without_database(
-            ALERT_DATABASE_UNREACHABLE, is_active=is_database_lost, may_send=self._reports_lost_database()
+            ALERT_DATABASE_UNREACHABLE,
+            is_active=is_database_lost or self._node.cannot_write,
+            may_send=self._reports_lost_database(),
         )
         if is_database_lost:
             self._active_since, self._settled, self._reachable_since = (

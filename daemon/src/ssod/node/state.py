@@ -58,6 +58,8 @@ class Node:
         self.certificate = CertificateStatus()
         self.lease = MasterLeaseStatus()
         self.takeover = TakeoverStatus()
+        # The last report of this server could not be written. A read that succeeds ends `state.database_error`, but not this.
+        self.cannot_write = False
         self.health = Health(self, audit, is_policy_loaded)
         self.is_stopping = False
         self._log = log
