@@ -33,6 +33,7 @@ def test_no_change_through_ssod_is_a_loss(tmp_path_factory: pytest.TempPathFacto
             lambda: m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False),
             lambda: define(m1, "store"),
             lambda: write(m1, "in", {"password": "of another application"}),
+            lambda: m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False),
             lambda: roll_back(m1, "store", time),
             lambda: m1.history.destroy(OWNER, config("in"), [1], dry_run=False),
             lambda: m1.config_writer.delete(OWNER, "store", "in", dry_run=False),

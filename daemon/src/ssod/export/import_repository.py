@@ -157,7 +157,7 @@ class ImportRepository(Repository):
     def find_retired(self, imported: StoreRows, existing: StoreRows) -> RetiredEntries:
         is_destroyed, is_own = _H.action == "destroy", func.lower(_H.caller) == func.lower(_H.name)
         has_ended = (_H.action == "delete") & _H.name.endswith(PENDING_SUFFIX)
-        configs = {(each.application, each.name) for each in imported.configs}
+        configs: set[Key] = {(each.application, each.name) for each in imported.configs}
         return RetiredEntries(
             self._find_in_history("config", configs, is_destroyed | has_ended | _H.fields.endswith(TARGET_CHANGE)),
             self._find_in_history("mapping", imported.mapping_keys(), is_destroyed)

@@ -40,10 +40,10 @@
     _sso_removed_errors: >-
       {{ '_preflight.removed_servers.removed_server_errors' | holdfast.sso._decide(
            states=_sso_infos.values() | list + _sso_others, servers=dict(_sso_servers_to_set_up | zip(_sso_servers_to_set_up | map('extract', _sso_infos))),
-           is_restoring=_sso_is_restoring)
-         + ([] if _sso_is_restoring else '_preflight.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(
+           is_restoring=_sso_accepts_new_machines)
+         + ([] if _sso_accepts_new_machines else '_preflight.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(
               states=_sso_infos.values() | list + _sso_others, servers=_sso_infos, removed=sso_removed_server | default(''))) }}
-    _sso_is_restoring: "{{ _sso_restores_database or _sso_lost_members is defined }}"
+    _sso_accepts_new_machines: "{{ _sso_restores_database or _sso_lost_members is defined }}"
     _sso_servers_to_set_up: >-
       {{ ansible_play_hosts | select('in', groups['sso_servers'] | default([]))
          | reject('in', [sso_new_server | default(''), sso_returning_server | default('')]) | list }}
