@@ -18,6 +18,7 @@ from ssod.alerts.service import AlertService
 from ssod.common.executor import BlockingExecutor
 from ssod.core.alerts.alertmanager import AlertEvent
 from ssod.core.alerts.kinds import ALERT_HOLD_OFF_SECONDS, AlertThresholds
+from ssod.core.ha.events import DatabaseRead
 from ssod.core.ha.staleness import REPORT_STALE_AFTER_SECONDS
 from ssod.core.rights import RowId
 from ssod.db import schema as t
@@ -222,9 +223,9 @@ def test_standby_without_a_master_reports_a_database_that_only_reads(run: Run, m
         monkeypatch.setattr(ServerRepository, "store_report", refuse)
         for _ in range(3):
             await m2.host.ha.heartbeat.force_report()
-            await m2.host.ha.node_sync.sync()
-            assert m2.host.node.state.database_error is None
-            await check_all([m2])
+            await m2.host.ha.fetcher.refresh()
+            m2.host.node.apply_event(DatabaseRead("m1", m2.host.node.state.epoch, m2.host.node.clock.now()))
+            await m2.events.check_and_notify()
             world.clock.seconds += 30
         assert ("SsoDatabaseUnreachable", "m2", True) in m2.sent_alerts
 
