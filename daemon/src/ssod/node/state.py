@@ -93,6 +93,9 @@ class Node:
                     io_effect = effect
         return io_effect
 
+    def record_write(self, *, has_failed: bool) -> None:
+        self.cannot_write = has_failed
+
     def record_database_error(self, error: DatabaseUnavailable) -> None:
         self.apply_event(DatabaseLost(error.detail, self.clock.now(), error.next_step))
         if revoked_by_database_message(self.state):

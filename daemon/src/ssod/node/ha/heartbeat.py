@@ -115,10 +115,11 @@ class Heartbeat:
             self._is_table_locked = True
             return False
         except DatabaseUnavailable as error:
-            self._node.cannot_write = True
+            self._node.record_write(has_failed=True)
             self._node.record_database_error(error)
             return False
-        self._is_table_locked = self._node.cannot_write = False
+        self._node.record_write(has_failed=False)
+        self._is_table_locked = False
         self._last_report, self._reported_head = report, head
         self._reported_at = self._node.clock.monotonic()
         return True
