@@ -20,7 +20,7 @@ from ssod.core.namesakes import END_OF_TIME
 from ssod.db import schema as t
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import BackupRecord
-from ssod.errors import ConfigNotFound, Forbidden, NotFound, RollbackRefused, VersionConflict, VersionNotFound
+from ssod.errors import ConfigNotFound, Forbidden, NotFound, RollbackRefused, VersionConflict, VersionNotFound, WouldLoseData
 
 KEPT_VERSIONS, STEPS, NAMES = 4, 120, ("a", "b", "c")
 Values = dict[str, str]
@@ -255,6 +255,9 @@ class NamesakeModel:
             for after, dry_run in ((None, False), ("after ", False), ("after ", True)):
                 with pytest.raises(Forbidden):
                     await self.host.application_rollback.run_page(self.owner.administrator, "store", time, after, dry_run=dry_run)
+            with pytest.raises(WouldLoseData, match="another application has the name"):
+                await self.host.application_rollback.run_page(ADMIN, "store", time, None, dry_run=False)
+            await self.delete_application()
             self.done["rollback over another team"] += 1
         page = await self.host.application_rollback.run_page(ADMIN, "store", time, None, dry_run=False)
         while page.next is not None:

@@ -290,6 +290,8 @@ def test_rollback_to_a_lost_definition_is_refused_until_the_deleted_application_
             await roll_back(m1, "store", unknown)
         assert "ssoctl application undelete store" in str(refusal.value.next_step)
 
+        if is_created_again:
+            await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
         await roll_back(m1, "store", before_deletion if is_created_again else None)
         assert (await roll_back(m1, "store", unknown)).problems == [f"the definition: {LOST_IN_RESTORE}"]
         assert await values(m1) == {"host": "h", "password": "old"}

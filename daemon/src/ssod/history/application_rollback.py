@@ -175,8 +175,7 @@ class ApplicationRollback(ServiceBase):
             moment = format_precise_timestamp(from_microseconds(deletion.at - 1))
             raise RollbackRefused(
                 f"application {name} was created again after its deletion",
-                next_step=f"to replace it with the deleted one, run `ssoctl application rollback {name} --to {moment}`;"
-                " that deletes the present one with its data, so try it with --dry-run first",
+                next_step=f"to get the deleted one, first delete this one. Then run `ssoctl application rollback {name} --to {moment}`",
             )
         # An earlier undelete may have been interrupted. Its entries come after its grants.
         if await self._executor(self._repository.has_changes_after, name, following.at):
