@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
 from support.cluster import Cluster
 from support.environment import Environment
 from support.snapshots import create_application, drop_tables, read, store
 
 
+@pytest.mark.slow
 def test_database_of_the_cluster_is_refilled(env: Environment, cluster: Cluster) -> None:
     master = cluster.master_and_standby()[0]
     create_application(env, master)
