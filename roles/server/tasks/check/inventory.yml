@@ -37,11 +37,12 @@
     _sso_parts_by_host: >-
       {{ dict(ansible_play_hosts | zip(_sso_hosts | map(attribute='_sso_checked.parts')))
          | combine(dict(_sso_others | map(attribute='item') | zip(_sso_others | map(attribute='host.parts')))) }}
+    # A restore has enrolled its new machines before it sets them up.
     _sso_removed_errors: >-
       {{ '_preflight.removed_servers.removed_server_errors' | holdfast.sso._decide(
            states=_sso_infos.values() | list + _sso_others, servers=dict(_sso_servers_to_set_up | zip(_sso_servers_to_set_up | map('extract', _sso_infos))),
            is_restoring=_sso_accepts_new_machines)
-         + ([] if _sso_accepts_new_machines else '_preflight.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(
+         + ([] if _sso_accepts_new_machines or _sso_is_restoring is defined else '_preflight.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(
               states=_sso_infos.values() | list + _sso_others, servers=_sso_infos, removed=sso_removed_server | default(''))) }}
     _sso_accepts_new_machines: "{{ _sso_restores_database or _sso_lost_members is defined }}"
     _sso_servers_to_set_up: >-
