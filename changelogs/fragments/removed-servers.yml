@@ -8,6 +8,3 @@ security_fixes:
     A withdrawn right worked for about 11 more seconds on a server whose link to the database was frozen.
   - >-
     ``remove_server.yml`` no longer stops at the rotation if another server is off. That server gets the new secret when it is back.
-bugfixes:
-  - >-
-    ``ssoctl secret prune`` waits until the servers have checked their local copies. Just after a start or a rotation, it kept all secrets.

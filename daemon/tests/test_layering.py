@@ -35,6 +35,7 @@ PACKAGES = [
     "unit_credentials",
     "history",
     "local_copy",
+    "write_back",
     "export",
     "secret",
     "rotation",

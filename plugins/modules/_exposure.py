@@ -150,8 +150,9 @@ def write_report(api: SsodClient, params: Fields) -> list[str]:
     lines = [f"{principal} may read:", *(f"  {each}" for each in rights or ["nothing"])]
     if kind == "user" and not groups:
         lines.append("  NOT KNOWN: no server has this user, so the rights of its groups are missing here")
-    if (api.get("status").get("local_copy") or {}).get("newer_rows"):
-        lines.append("  NOT KNOWN: the database was restored, and the rights that only the local copies have are missing here")
+    status = api.get("status")
+    if status.get("held") or (status.get("local_copy") or {}).get("newer_rows"):  # 0.5.0 has only the second
+        lines.append("  NOT KNOWN: the database was restored, and the rights that it has lost are missing here")
     lines += ["it has read or written:", *(f"  {each}" for each in acts or ["nothing, according to these logs"]), *missing]
     if not rights and not acts:
         lines.append("check the spelling: no right and no log names this principal")

@@ -175,15 +175,14 @@ add or change a row:
     - security/test_edited_rows.py::test_recovery_makes_no_forged_row_valid
 delete:
   can:
-    - security/test_database_limits.py::test_deleted_value_and_deleted_right_are_not_reported
-    - security/test_database_limits.py::test_next_mapping_applies_if_the_first_one_is_out_of_the_way
+    - security/test_database_limits.py::test_deleted_value_and_deleted_right_are_refused_and_hold_their_applications
+    - security/test_database_limits.py::test_next_mapping_applies_if_the_first_one_is_moved_but_not_if_it_is_deleted
     - unit_credentials/test_grant_repository.py::test_grant_of_an_instance_overrides_that_of_its_template
     - security/test_database_limits.py::test_single_use_ticket_works_again_if_its_row_is_deleted
   cannot:
     - security/test_edited_environment.py::test_revocations_and_removals_stay_in_force
 delay:
   can:
-    - security/test_database_limits.py::test_server_answers_from_its_cache_until_a_change_is_announced
     - processes/test_database_loss.py::test_known_values_stay_available_without_the_database
     - alerts/test_alert_repository.py::test_event_is_reported_only_once_until_it_ends
   cannot:
@@ -191,20 +190,20 @@ delay:
     - alerts/test_alert_service.py::test_plain_server_reports_a_rejected_row_whatever_the_database_says
 put back a right that was taken away:
   can:
-    - security/test_database_limits.py::test_right_that_is_hidden_during_its_removal_comes_back
     - security/test_database_limits.py::test_certificate_that_is_hidden_during_the_removal_of_its_server_is_not_revoked
   cannot:
     - security/test_edited_rows.py::test_edit_gives_nothing
     - security/test_edited_rows.py::test_edits_stay_void_after_a_restart
     - security/test_edited_rows.py::test_edits_are_void_on_a_server_that_joins_later
+    - security/test_database_limits.py::test_right_that_is_hidden_during_its_removal_does_not_come_back
 put back an older row that has no withdrawn right:
   can:
-    - security/test_database_limits.py::test_older_settings_come_back_and_are_reported
+    - security/test_database_limits.py::test_older_settings_do_not_come_back_and_are_reported
   cannot:
-    - security/test_database_limits.py::test_older_settings_come_back_and_are_reported
+    - security/test_database_limits.py::test_older_settings_do_not_come_back_and_are_reported
 put back an older configuration or mapping:
   can:
-    - security/test_database_limits.py::test_older_values_and_mappings_are_accepted_after_a_restart
+    - security/test_database_limits.py::test_older_values_and_mappings_are_refused_after_a_restart_too
   cannot:
     - security/test_database_limits.py::test_value_of_a_removed_field_is_refused_although_its_signature_is_valid
     - security/test_edited_rows.py::test_edit_gives_nothing

@@ -319,7 +319,6 @@ class ApplicationNotFound(NotFound):
 
 class ConfigNotFound(NotFound):
     problem, title = "config-not-found", "no such configuration"
-    is_provisional = False  # another server may have it
     default_next_step = "list those that exist with `ssoctl config list APPLICATION`"
 
 
@@ -379,7 +378,7 @@ class DatabaseUnavailable(Unavailable):
 
 
 class DatabaseRolledBack(Unavailable):
-    problem, title = "database-rolled-back", "the SSO database has lost a rotation of the master secret"
+    problem, title = "database-rolled-back", "the SSO database has lost changes"
 
 
 class MastershipUnconfirmed(Unavailable):

@@ -196,10 +196,9 @@ ROUTES: list[tuple[str, str, Any]] = [
     ("POST", "/v1/peer/ledger", {"digest": "d", "held_key_ids": ["k"], "wants_secrets": False, "call_back": False}),
     ("POST", "/v1/peer/keyring/borrow", {}),
     ("POST", "/v1/peer/epoch", {}),
-    ("POST", "/v1/peer/copy/keys", {"table": "config", "after": ["app", "a"]}),
     ("POST", "/v1/peer/copy/keep", {"application": "app", "name": "in", "version": 1, "updated_at": 1}),
-    ("POST", "/v1/peer/copy/authors", {"table": "config", "keys": [["app", "a"]]}),
-    ("POST", "/v1/peer/copy/states", {"table": "config", "keys": [["app", "a"]]}),
+    ("POST", "/v1/peer/copy/compare", {}),
+    ("POST", "/v1/peer/copy/changes", {"counts": {"writer": 1}, "after": "laFhAaChYaA="}),
 ]
 
 texts = st.text(max_size=10)

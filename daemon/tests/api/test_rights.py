@@ -213,9 +213,8 @@ PATHS_WITHOUT_ROLE = {
     ("POST", "/v1/peer/look"),
     ("POST", "/v1/peer/ledger"),
     ("POST", "/v1/peer/keyring/borrow"),
-    ("POST", "/v1/peer/copy/keys"),
-    ("POST", "/v1/peer/copy/states"),
-    ("POST", "/v1/peer/copy/authors"),
+    ("POST", "/v1/peer/copy/compare"),
+    ("POST", "/v1/peer/copy/changes"),
     ("POST", "/v1/peer/epoch"),
     ("POST", "/v1/peer/copy/keep"),
 }

@@ -35,7 +35,6 @@ class Store:
         self.values: dict[Key, bytes] = {KEY: b"1"}
         self.asked = 0
         self.gate: asyncio.Event | None = None
-        self.last_discard = 0
         self.cache: Cache[bytes] = Cache("config", self.feed, self.clock, cast("CopyReader", self), len, CacheLimits(count, room))
 
     def loader(self, key: Key) -> Callable[[], Awaitable[bytes]]:
@@ -292,7 +291,7 @@ async def test_written_value_survives_only_the_notifications_of_its_own_transact
     assert await store.read() == (b"1", None)
 
 
-@pytest.mark.parametrize("event", ["change", "change of the application", "read", "write", "new connection", "discard"])
+@pytest.mark.parametrize("event", ["change", "change of the application", "read", "write", "new connection"])
 def test_written_value_is_not_kept_if_a_later_one_may_exist(event: str) -> None:
     async def scenario() -> None:
         store = Store()
@@ -305,10 +304,8 @@ def test_written_value_is_not_kept_if_a_later_one_may_exist(event: str) -> None:
             elif event == "write":
                 with store.cache.writing(KEY):
                     pass
-            elif event == "new connection":
-                store.feed.mark_connected()
             else:
-                store.last_discard = 1
+                store.feed.mark_connected()
             store.feed.invalidate([OWN])
             keep(b"written", "ours")
         assert store.cache.get_fresh(KEY) is None

@@ -38,7 +38,7 @@ FIRST = follow(None, FULL)
         pytest.param({ONE: [CREATED, ("delete", 1, 0), ("destroy", 1, 0)]}, id="deleted"),
         pytest.param({ONE: [("delete", 1, 0), ("undelete", 1, 0), CREATED, ("delete", 1, 0)]}, id="deleted again"),
         pytest.param({APP: [("undelete", 2, 0), ("delete", 2, 0)]}, id="application deleted again"),
-        pytest.param(NEW_DEFINITION | {ONE: [("change", 2, 0), ("entry", 2, 2), VALUE]}, id="field removed"),
+        pytest.param(NEW_DEFINITION | {ONE: [("change", 2, 0), ("entry", 2, 1), VALUE]}, id="field removed"),
     ],
 )
 def test_change_through_ssod_is_no_loss(change: Entries) -> None:

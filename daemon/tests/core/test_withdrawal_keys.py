@@ -6,25 +6,18 @@ import pytest
 
 from ssod.core import withdrawal_keys as keys
 
-RELEASED: dict[str, keys.RestoreRecord] = {
+RELEASED: dict[str, keys.LedgerNote] = {
     "decided/mapping": keys.LastRepair(),
-    "lost/": keys.EndOfLosses(),
-    "lost/billing": keys.LostConfigsOf("billing"),
-    "lost/billing/": keys.LostConfig("billing", ""),
-    "lost/billing/eu/db": keys.LostConfig("billing", "eu/db"),
-    "lost right/application/billing/users/user:ann": keys.LostRight("application/billing/users/user:ann"),
-    "lost right/removed field/billing/password": keys.LostField("billing", "password"),
-    "lost rights of/billing": keys.LostRightsOf("billing"),
     "removed field/billing/password": keys.RemovedField("billing", "password"),
     "destroyed/billing/eu/db/-17/1700/2": keys.DestroyedVersion("billing", "eu/db", -17, 1700, 2),
 }
 
 
 @pytest.mark.parametrize(("key", "record"), RELEASED.items())
-def test_record_has_its_released_key(key: str, record: keys.RestoreRecord) -> None:
+def test_record_has_its_released_key(key: str, record: keys.LedgerNote) -> None:
     assert (keys.to_key(record), keys.from_key(key)) == (key, record)
 
 
 def test_records_are_found_by_their_kind_and_a_right_is_none() -> None:
-    assert list(keys.find_records(RELEASED, keys.LostConfigsOf)) == [keys.LostConfigsOf("billing")]
+    assert list(keys.find_notes(RELEASED, keys.RemovedField)) == [keys.RemovedField("billing", "password")]
     assert keys.from_key("application/lost/users/user:ann") is None

@@ -361,7 +361,7 @@ def test_repair_keeps_a_pruned_secret_that_has_encrypted_since(run: Run) -> None
         # A pruned secret signs nothing. So m2 cannot check the enrolment of m1, and m1 needs the new secret from a backup.
         await m1.ha.keyring_store.add_secrets(m2.node.keyring_for_decryption())
         await timeline.settle()
-        await m1.repair.repair(ADMIN, dry_run=False)
+        await m1.repair.repair(ADMIN, dry_run=False, newer_rows="restore")
         await adopt(m1)
         await timeline.settle()
         assert decrypts(m1, value)
@@ -522,7 +522,7 @@ def test_database_from_before_a_prune_works_without_the_pruned_secret(run: Run, 
         await timeline.settle()
         timeline.restore_database(night)
         m1 = await timeline.start("m1")
-        await m1.repair.repair(ADMIN, dry_run=False)
+        await m1.repair.repair(ADMIN, dry_run=False, newer_rows="restore")
         await adopt(m1)  # signed rows need the secret too (rights/test_signatures_in_rotation.py)
         await timeline.prune(m1)
         s1 = await timeline.start("s1")

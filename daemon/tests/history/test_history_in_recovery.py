@@ -90,13 +90,15 @@ def test_old_versions_of_mappings_move_to_the_new_names(play: Play) -> None:
 
 
 def test_a_name_that_had_a_history_gets_only_the_new_one_and_higher_numbers(play: Play) -> None:
-    async def scenario(master: Host, _: Host) -> None:
+    """Only new servers use a recovered database. The old master would remember the deletion."""
+
+    async def scenario(master: Host, new: Host) -> None:
         await write_passwords(master, "ann", 2)
         await write_passwords(master, "bob", 4)
         await master.mappings.delete(OWNER, "people", "user:bob", dry_run=False)
         recover(master, {"user:ann": "user:bob"})
         assert old_passwords(master) == {("user:bob", 1): "ann1"}
-        assert (await master.history.rollback(OWNER, mapping("user:bob"), 1, None, dry_run=False)).version > 4
+        assert (await new.history.rollback(OWNER, mapping("user:bob"), 1, None, dry_run=False)).version > 4
 
     play(scenario)
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import sqlite3
 from collections.abc import Awaitable, Callable
-from contextlib import closing
 from pathlib import Path
 
 import pytest
+from copy_files import config_row, read_rows
 from disks import after_power_cut, ext4_disk, fill_disk, small_disk
 from history_fixtures import write
 from offline_fixtures import Site, password
@@ -58,8 +57,9 @@ def test_update_has_reached_the_device(on_site: OnSite, tmp_path: Path) -> None:
     async def scenario(site: Site) -> None:
         await write(site["m1"], "db", {"password": "p"})
         await site.catch_up()
-        with after_power_cut(disk) as after, closing(sqlite3.connect(after / site.copy_path("m2").name)) as file:
-            assert file.execute("SELECT envelope FROM config_value").fetchall() == site.sql("SELECT envelope FROM config_value")
+        with after_power_cut(disk) as after:
+            saved = read_rows(after / site.copy_path("m2").name)[config_row("db")]
+        assert [(saved.values["password"],)] == site.sql("SELECT envelope FROM config_value")
 
     with ext4_disk(tmp_path / "m2.state") as disk:
         on_site(scenario)

@@ -7,14 +7,17 @@ from collections.abc import Awaitable, Callable
 from contextlib import closing
 
 import pytest
+from copy_files import config_row, edit_state, read_notes
 from history_fixtures import write
 from keys import make_keyring
 from msgspec.structs import replace
 from offline_fixtures import DAY, Site, password
+from restore_fixtures import dump, put_back, repair
 from simulation import ADMIN
+from timeline import Snapshot
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.errors import AuditUnavailable, InvalidValue, NoKeyring, NotEnrolled
+from ssod.errors import AuditUnavailable, NoKeyring, NotEnrolled
 from ssod.local_copy import row_confirmer
 
 OnSite = Callable[[Callable[[Site], Awaitable[None]]], None]
@@ -107,32 +110,53 @@ def test_edited_age_does_not_extend_a_copy(on_site: OnSite) -> None:
     on_site(scenario)
 
 
+async def lose_two_rows(site: Site) -> Snapshot:
+    snapshot = await dump(site)
+    for name in ("db", "other"):
+        await write(site["m1"], name, {"password": "lost"})
+    await site.catch_up()
+    return snapshot
+
+
+@pytest.mark.parametrize("part", ["time", "row"])
+def test_row_that_was_edited_in_a_copy_is_neither_served_nor_written_back(on_site: OnSite, part: str) -> None:
+    async def scenario(site: Site) -> None:
+        snapshot = await lose_two_rows(site)
+        for name in ("m1", "m2", "s1"):
+            site.stop(name)
+        path = site.copy_path("m1")
+        other = read_notes(path)[config_row("other")].state
+        assert other is not None
+        edit_state(path, config_row("db"), lambda state: other if part == "row" else state._replace(stamp=state.stamp + 10**9))
+        site.replace_database(snapshot)
+        m1 = await site.start("m1")
+        assert await password(m1) != "lost"
+        assert (await repair(site, "restore")).rows == ["configuration store/other"]
+        assert await password(m1) == "old"
+
+    on_site(scenario)
+
+
 @pytest.mark.parametrize(
     "sql",
     [
-        "UPDATE copy_lost SET stamp = stamp + 1000000000 WHERE second = 'db'",
-        "UPDATE copy_lost SET (content, stamp) = (SELECT content, stamp FROM copy_lost WHERE second = 'other') WHERE second = 'db'",
+        "UPDATE lost_change SET stamp = stamp + 1000000000 WHERE key2 = 'db'",
+        "UPDATE lost_change SET (content, stamp) = (SELECT content, stamp FROM lost_change WHERE key2 = 'other') WHERE key2 = 'db'",
     ],
     ids=["time", "another row"],
 )
-def test_edited_lost_row_is_neither_served_nor_written_back(on_site: OnSite, sql: str) -> None:
+def test_lost_row_that_was_edited_in_the_database_is_neither_served_nor_written_back(on_site: OnSite, sql: str) -> None:
     async def scenario(site: Site) -> None:
-        m1 = site["m1"]
-        await write(m1, "db", {"password": "stored"})
-        snapshot = site.snapshot()
-        for name in ("db", "other"):
-            await write(m1, name, {"password": "lost"})
-        await site.catch_up()
-        site.replace_database(snapshot)
-        await site.catch_up()
-        site.stop("m2")
-        edit(site, "m1", sql)
-        assert await password(m1) != "lost"
-        newer = (await m1.repair.repair(ADMIN, dry_run=False, newer_rows="restore")).newer
-        assert (newer.rows, newer.skipped) == (
-            ["configuration store/other"],
-            ["configuration store/db: no server has it with a valid signature"],
-        )
+        await put_back(site, await lose_two_rows(site))
+        for name in ("m1", "m2", "s1"):
+            site.stop(name)
+        site.copy_path("m1").unlink()
+        site.sql(sql)
+        m1 = await site.start("m1")
+        assert await password(m1) == "RowNotTrusted"
+        newer = await repair(site, "restore")
+        assert (newer.rows, newer.outdated) == (["configuration store/other"], ["configuration store/db"])
+        assert await password(m1) == "old"
 
     on_site(scenario)
 
@@ -141,34 +165,21 @@ def test_row_under_a_pruned_secret_is_not_written_back(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         m1, snapshot = site["m1"], site.snapshot()
         await write(m1, "db", {"password": "lost"})
-        await site.catch_up()
-        site.replace_database(snapshot)
-        await site.catch_up()
-        stolen = site.copy_path("m2").read_bytes()
+        await put_back(site, snapshot)
+        stolen, ((content,),) = site.copy_path("m2").read_bytes(), site.sql("SELECT content FROM lost_change")
         await site.rotate(m1)
         await m1.rotation.re_encrypt(ADMIN, None, 1000)
-        (kept,) = (await m1.rotation.prune(ADMIN, 0, 0, dry_run=False)).kept
-        assert "only its local copy has" in kept.reason
-        await site.catch_up()
         assert await site.prune(m1)
         assert await password(await site.start("m1")) == "lost"
-        for name in ("m1", "m2"):
+        for name in ("m1", "m2", "s1"):
             site.stop(name)
         site.copy_path("m1").unlink()
         site.copy_path("m2").write_bytes(stolen)
+        site.sql("UPDATE lost_change SET content = ?", content)
         for name in ("m1", "m2"):
             await site.start(name)
-        await site["m1"].repair.repair(ADMIN, dry_run=False, newer_rows="restore")
+        await repair(site, "restore")
         assert site.sql("SELECT name FROM config") == []
-
-    on_site(scenario)
-
-
-def test_copy_offers_no_mappings_and_no_servers(on_site: OnSite) -> None:
-    async def scenario(site: Site) -> None:
-        for table, key in (("mapping", ["people", "user:ann"]), ("server", ["m1"]), ("config", ["store"])):
-            with pytest.raises(InvalidValue):
-                await site["m2"].copy_offers.read_states(table, [key])
 
     on_site(scenario)
 

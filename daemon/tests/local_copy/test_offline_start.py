@@ -7,8 +7,10 @@ import sqlite3
 from collections.abc import Awaitable, Callable
 from contextlib import closing
 from datetime import timedelta
+from pathlib import Path
 
 import pytest
+from copy_files import config_row, edit_state, read_rows
 from history_fixtures import OWNER, USER, caller, define, write
 from offline_fixtures import DAY, Site, outcome, password, unit_password
 from simulation import ADMIN, NOBODY, Host
@@ -16,6 +18,7 @@ from simulation import ADMIN, NOBODY, Host
 from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.crypto.places import config_place
+from ssod.core.rights import RowId
 from ssod.db.records import UnitCredential
 from ssod.errors import NoKeyring, Unavailable
 from ssod.mappings.service import MappingSpec
@@ -36,9 +39,23 @@ async def fill(site: Site) -> Host:
     return m1
 
 
-def edit(site: Site, name: str, sql: str) -> None:
-    with closing(sqlite3.connect(site.copy_path(name))) as file, file:
-        file.executescript(sql)
+def damage_file(path: Path, damage: str) -> None:
+    """Change one part of a row, and leave its signature as it is."""
+    if damage == "table":
+        with closing(sqlite3.connect(path)) as file:
+            file.execute("DROP TABLE copy_note")
+        return
+    rows, save_as = read_rows(path), None
+    if damage == "user":
+        row = RowId("application", ("store",))
+        edited = rows[row]._replace(columns=rows[row].columns | {"users": ["user:ann", "user:eve"]})
+    elif damage == "value":
+        row = config_row("db")
+        edited = rows[row]._replace(values=rows[config_row("other")].values)
+    else:
+        row, save_as = (RowId("unit_credential", (unit, "pw")) for unit in ("app.service", "eve.service"))
+        edited = rows[row]._replace(columns=rows[row].columns | {"unit": "eve.service"})
+    edit_state(path, row, lambda state: state._replace(row=edited), save_as=save_as)
 
 
 def test_standby_has_everything_and_a_plain_server_what_it_needs(on_site: OnSite) -> None:
@@ -189,8 +206,7 @@ def test_disk_of_a_standby_gives_its_values(on_site: OnSite) -> None:
         await fill(site)
         await site.cut_power("m2")
         keyring = site["m2"].node.keyring  # from its sealed copy
-        with closing(sqlite3.connect(site.copy_path("m2"))) as file:
-            ((envelope,),) = file.execute("SELECT envelope FROM config_value WHERE name = 'other'")
+        envelope = read_rows(site.copy_path("m2"))[config_row("other")].values["password"]
         assert b"other 1" not in site.copy_path("m2").read_bytes()
         assert keyring is not None
         assert keyring.decrypt(config_place("store", "other", "password"), envelope) == b"other 1"
@@ -277,8 +293,7 @@ def test_mapping_is_served_only_if_the_copy_knows_all_that_could_apply(on_site: 
         await site.cut_power("m2")
         m2, special = site["m2"], Call(Caller("user:eve", frozenset({"user:eve", "group:team", "group:special"})), "t")
         assert [await account(m2, "cached", each) for each in (ann, special)] == ["shared", UNAVAILABLE]
-        with closing(sqlite3.connect(site.copy_path("m2"))) as file:
-            assert file.execute("SELECT application FROM mapping_value").fetchall() == [("cached",)]
+        assert [row.key[0] for row in read_rows(site.copy_path("m2")) if row.table == "mapping"] == ["cached"]
 
     on_site(scenario)
 
@@ -303,19 +318,12 @@ def test_copy_ends_after_its_age_even_if_the_clock_is_set_back(on_site: OnSite) 
 
 @pytest.mark.parametrize("damage", ["user", "value", "grant", "table", "cut off", "foreign"])
 def test_damaged_copy_grants_nothing_and_is_made_anew(on_site: OnSite, damage: str) -> None:
-    edits = {
-        "user": """UPDATE application SET users = '["user:ann", "user:eve"]'""",
-        "value": "UPDATE config_value SET envelope = (SELECT envelope FROM config_value WHERE name = 'other') WHERE name = 'db'",
-        "grant": "INSERT INTO unit_credential SELECT 'eve.service', credential, application, config, field, signature FROM unit_credential",
-        "table": "DROP TABLE config",
-    }
-
     async def scenario(site: Site) -> None:
         await fill(site)
         site.stop("m2")
         path = site.copy_path("m2")
-        if damage in edits:
-            edit(site, "m2", edits[damage])
+        if damage not in {"cut off", "foreign"}:
+            damage_file(path, damage)
         else:
             path.write_bytes(path.read_bytes()[:10_000] if damage == "cut off" else site.copy_path("m1").read_bytes())
         await site.cut_power("m2")

@@ -1,36 +1,35 @@
-"""A server reads an announced row again, unless it has written that version itself."""
+"""A server keeps what it has committed, even if no notification has told it of that change."""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
-
+import pytest
 from history_fixtures import write
 from offline_fixtures import Site, password
-from simulation import Host
-from sqlalchemy import event
+from restore_fixtures import OnSite, dump, list_held, repair
 
 
-async def count_reads(host: Host) -> int:
-    """How many statements the rights monitor sends for the announcements that it has got."""
-    statements: list[str] = []
-    event.listen(host.database.engine, "before_cursor_execute", lambda _c, _k, statement, *_: statements.append(statement))
-    await host.rights_monitor.read_announced(0)
-    return len(statements)
-
-
-def test_only_a_write_of_another_server_is_read_back(on_site: Callable[[Callable[[Site], Awaitable[None]]], None]) -> None:
+@pytest.mark.parametrize("name", ["m1", "s1"])
+def test_write_that_the_database_loses_at_once_comes_back_from_its_writer(on_site: OnSite, name: str) -> None:
     async def scenario(site: Site) -> None:
-        m1, m2 = site["m1"], site["m2"]
-        await write(m1, "db", {"password": "db 1"})
+        snapshot = await dump(site)
+        await write(site[name], "db", {"password": "new"})
+        site.replace_database(snapshot)
+        assert await password(site[name]) == "new"
         await site.catch_up()
-        await password(m2)
-        await write(m1, "db", {"password": "db 2"})
-        site.notify()
-        assert (await count_reads(m1), await count_reads(m2) > 0) == (0, True)
+        assert (await repair(site, "restore")).rows == ["configuration store/db"]
+        assert [await password(host) for host in site.running.values()] == ["new"] * 3
 
-        await write(m1, "db", {"password": "db 3"})
-        await write(m2, "db", {"password": "db 4"})
-        site.notify()
-        assert await count_reads(m1) > 0
+    on_site(scenario)
+
+
+def test_own_write_does_not_hide_the_next_one_of_another_server(on_site: OnSite) -> None:
+    async def scenario(site: Site) -> None:
+        await dump(site)
+        await write(site["m1"], "db", {"password": "own"})
+        await write(site["m2"], "db", {"password": "later"})
+        await site.catch_up()
+        assert (await password(site["m1"]), list_held(site)) == ("later", set())
+        await site.cut_power("m1")
+        assert await password(site["m1"]) == "later"
 
     on_site(scenario)

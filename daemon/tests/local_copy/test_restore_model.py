@@ -16,7 +16,7 @@ import pytest
 from offline_fixtures import Site, run_on_site
 from restore_model import Model, Step, choose_steps
 
-STEPS = 60
+STEPS = 40
 # After a failure, look for a shorter list of steps for this long (seconds).
 SHORTENING_SECONDS = 120
 

@@ -48,6 +48,8 @@ def test_get_tells_vanished_values_from_an_empty_configuration(app: App) -> None
         connection.execute("DELETE FROM config_value WHERE application = ?", [app.name])
     app.server.start()
     wait_for(lambda: app.server.status()["mastership"] == "active", "m1 is the master again")
+    assert "the database has lost its last change" in app.ssoctl("config get APP prod", 1)[1]
+    app.server.ok("POST", "/v1/master/repair", {"newer_rows": "keep"})
     assert "version 1 was written with host, password" in app.ssoctl("config get APP prod", 1)[1]
 
 

@@ -108,6 +108,7 @@ def test_restore_that_closes_no_connection_is_reported(
     for server in servers:
         wait_for(lambda server=server: copy_of(server)["newer_rows"], f"{server.name} has noticed the loss")
         assert "DATABASE HAS LOST" in ssoctl(server, "status")
-    assert servers[0].ok("DELETE", f"{CONFIG}/made?dry_run=true")["version"] == 1  # the module application_config asks this
+    # The module application_config asks this, and must not report that the configuration is absent.
+    assert servers[0].refused("DELETE", f"{CONFIG}/made?dry_run=true")["type"] == "database-rolled-back"
     ssoctl(servers[0], "database", "repair", "--newer-rows", "restore")
     assert read(servers[1], "made")["properties"] == {"password": "later"}

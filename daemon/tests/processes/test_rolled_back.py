@@ -105,7 +105,7 @@ def test_master_and_database_go_back_to_before_a_rotation_and_a_removal(fleet: C
     s1.ok("PUT", "/v1/applications/app/config/c", {"properties": {"host": "h"}})
     assert list(m1.ok("GET", "/v1/secret/rotation")["values"]) == [new]
     code, output = ssoctl(m1, "database", "repair")
-    assert (code, "the servers remember only those that they have used" in output, output.split()[-1]) == (0, True, "unchanged")
+    assert (code, output.split()[-1]) == (0, "unchanged")
     assert "repair database" in [json.loads(line)["act"] for line in m1.audit.read_text().splitlines()]
 
 

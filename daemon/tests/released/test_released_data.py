@@ -377,7 +377,7 @@ def test_newer_rows_of_a_local_copy_are_written_back(environment: Path, tmp_path
     """Only the copy has these values, so an upgrade must not make it anew."""
     with running(environment, tmp_path, request) as released:
         server, newer = released.server, released.contents["newer"]
-        assert server.ok("GET", "/v1/status")["local_copy"]["newer_rows"] == len(newer)
+        wait_for(lambda: server.ok("GET", "/v1/status")["local_copy"]["newer_rows"] == len(newer), "the server has handed them in")
         printed = ssoctl(server, "database", "repair", "--newer-rows", "restore")
         assert [name for name in newer if f"wrote back the newer configuration {name}" not in printed] == []
         assert read_configs(server, newer) == newer

@@ -16,7 +16,6 @@ from timeline import Timeline
 
 from ssod.core.ha.ledger import Ledger
 from ssod.core.rights import RowId, Withdrawal
-from ssod.db.changes import Change
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import UnitCredential
 from ssod.db.signing.tables import APPLICATIONS
@@ -191,15 +190,13 @@ def test_a_partial_change_keeps_the_credentials_that_wait_for_the_repair(run: Ru
         timeline.restore_database(night)
         for request in (
             lambda: m1.mappings.put_many(ADMIN, "erp", [MappingSpec("user:ann", "ANN")], dry_run=False),
-            lambda: m1.mappings.put_own(ANN, "erp", MappingSpec("user:ann", disabled_by_user=True), dry_run=False),
             lambda: m1.mappings.get_own(ANN, "erp"),
+            lambda: m1.config_writer.put(ADMIN, "store", "in", {}, WriteOptions(), dry_run=False),
         ):
             with pytest.raises(RowNotTrusted):
                 await request()
-        await m1.config_writer.put(ADMIN, "store", "in", {}, WriteOptions(), dry_run=False)
-        await m1.repair.repair(ADMIN, dry_run=False)
+        await m1.repair.repair(ADMIN, dry_run=False, newer_rows="keep")
         assert (await m1.credentials.look_up_own(ANN, "erp")).credentials == {"x": "pw"}
-        assert (await m1.configs.get(ANN, "store", "in", reveal=True)).properties == {}
 
     run(scenario)
 
@@ -218,7 +215,7 @@ def test_a_server_whose_clock_is_ahead_accepts_what_another_creates_again(run: R
     run(scenario)
 
 
-def test_a_deleted_application_comes_back_from_a_restore_only_by_an_adoption(run: Run) -> None:
+def test_a_deleted_application_comes_back_from_a_restore_without_users(run: Run) -> None:
     async def scenario(world: World) -> None:
         timeline = Timeline(world)
         (m1,) = await timeline.begin("m1")
@@ -226,11 +223,12 @@ def test_a_deleted_application_comes_back_from_a_restore_only_by_an_adoption(run
         night = timeline.snapshot()
         await m1.applications.delete(ADMIN, "store", with_data=True, dry_run=False)
         timeline.restore_database(night)
-        await m1.repair.repair(ADMIN, dry_run=False)
+        await m1.repair.repair(ADMIN, dry_run=False, newer_rows="restore")
         with pytest.raises(Forbidden):
             await read_value(m1)
-        assert [(row.name, row.cause) for row in await adopt(m1)] == [("store", "withdrawn")]
-        await assert_filled(m1)
+        assert await adopt(m1) == []
+        await put_application(m1, "store", "user:ann")
+        assert await read_value(m1) == "first"
 
     run(scenario)
 
@@ -260,12 +258,12 @@ def test_a_server_follows_the_changes_of_a_value_that_it_has_read(run: Run, chan
         await assert_filled(s1)
         night = timeline.snapshot()
         await (put_value(m1, "second") if change == "write" else m1.config_writer.delete(ADMIN, "store", "in", dry_run=False))
-        s1.rights_monitor.invalidate(Change("config", "store", "in"))
-        await s1.rights_monitor.follow_changes()
+        while await s1.copy_follower.step():
+            pass
         timeline.restore_database(night)
-        with pytest.raises(RowNotTrusted, match="older than a version that this server has seen"):
+        with pytest.raises(RowNotTrusted, match="the database has lost its last change"):
             await read_value(s1)
-        await m1.repair.repair(ADMIN, dry_run=False)
+        await m1.repair.repair(ADMIN, dry_run=False, newer_rows="keep")
         await assert_filled(s1)
 
     run(scenario)

@@ -122,6 +122,7 @@ def test_a_database_from_before_a_prune_needs_the_pruned_secret_or_an_adoption(r
             content, _ = await encrypt_backup(old, None, [str(IDENTITY.to_public())])
             await m1.secret.restore(ADMIN, content, BackupDecryptionKey(identity=str(IDENTITY)), dry_run=False)
         else:
+            await m1.repair.repair(ADMIN, dry_run=False, newer_rows="restore")
             assert {row.cause for row in await adopt(m1)} == {"unchecked"}
             await timeline.prune(m1)
         await timeline.settle()

@@ -188,7 +188,8 @@ def test_server_remembers_only_the_rows_that_it_has_used_last() -> None:
     for number in (*range(MAX_SEEN_ROWS), 0, MAX_SEEN_ROWS):
         state.remember(RowId("config", (str(number),)), Signature(1, b"content"), 0)
     state.remember(RowId("config", ("from a bulk read",)), Signature(1, b"content"), 0, only_if_seen=True)
-    assert set(state.list_seen("config")) == {(str(number),) for number in range(MAX_SEEN_ROWS + 1) if number != 1}
+    names = [*map(str, range(MAX_SEEN_ROWS + 1)), "from a bulk read"]
+    assert [name for name in names if state.seen(RowId("config", (name,))) is None] == ["1", "from a bulk read"]
 
 
 def test_server_reports_only_a_limited_number_of_rejected_rows() -> None:

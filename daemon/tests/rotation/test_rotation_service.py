@@ -424,6 +424,9 @@ def test_database_restored_from_before_a_rotation_works(run: Run, moved: bool) -
         if moved:
             assert (await m1.mastership.deactivate(ADMIN, dry_run=False)).epoch == m1.environment.read().epoch < seen
         await m1.repair.activate_and_repair(ADMIN, None, dry_run=False)
+        assert await read_config(s1, "in") == "after"
+        await m1.repair.repair(ADMIN, dry_run=False, newer_rows="discard")
+        await s1.policy.reload()
         for host in (m1, s1):
             assert host.node.key_id == newest.hex()
             assert await read_config(host, "in") == "before"

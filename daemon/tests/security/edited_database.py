@@ -120,7 +120,6 @@ class Scene:
         their copy of the rights, and one for their cache of values.
         """
         field = self.name("field")
-        # This removes the last field. After a restore, that counts as a loss if a local copy has the newer marker.
         self.m1.ok(
             "PUT", MARKER, {"users": [OWN_GROUP], "fields": [*FIELDS, {"name": field, "masked": True}], "data_loss": "accept"}
         )
@@ -128,6 +127,11 @@ class Scene:
         for server in self.fleet.servers:
             wait_for(partial(_knows_marker, server, field), f"{server.name} knows {field}")
             server.ok("POST", "/v1/refresh", {})
+
+    def decide(self, choice: str) -> None:
+        """End the holds that the edits have caused."""
+        self.m1.ok("POST", "/v1/master/repair", {"newer_rows": choice})
+        self.settle()
 
     def show_everywhere(self, read: Callable[[Server], bool]) -> None:
         for server in self.fleet.servers:

@@ -11,10 +11,9 @@ from pathlib import Path
 import data_edits
 import pyrage
 import pytest
-from edited_database import PASSWORD, Scene, reported_rows, rotate, running_scene, sql, wait_for_report
+from edited_database import PASSWORD, Scene, rotate, running_scene, sql, wait_for_report
 from environment_edits import Revoked
 from pki import Authority
-from postgres import Postgres
 from row_edits import ANN, CASES, MALLORY, App, as_administrator, set_role
 from servers import IDENTITY, OWN_USER, adopt_rights
 from waiting import NOTIFIED, wait_for
@@ -28,9 +27,15 @@ pytestmark = pytest.mark.medium
 
 
 @pytest.fixture(scope="module")
-def scene(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Scene]:
+def shared_scene(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory, authority: Authority) -> Iterator[Scene]:
     with running_scene(request, tmp_path_factory.mktemp("limits"), authority, "sqlite") as scene:
         yield scene
+
+
+@pytest.fixture
+def scene(shared_scene: Scene) -> Iterator[Scene]:
+    yield shared_scene
+    shared_scene.decide("discard")
 
 
 @pytest.fixture
@@ -49,7 +54,7 @@ def test_database_shows_names_and_accounts_but_no_value_and_no_secret(scene: Sce
     assert repr(keyring.current.secret.reveal())[2:-1] not in content
 
 
-def test_deleted_value_and_deleted_right_are_not_reported(scene: Scene) -> None:
+def test_deleted_value_and_deleted_right_are_refused_and_hold_their_applications(scene: Scene) -> None:
     app = App(scene, users=[MALLORY])
     app.put_config("in", host="h", password=PASSWORD)
     set_role(scene, "sso_administrator", "deleted", is_member=True)
@@ -57,13 +62,13 @@ def test_deleted_value_and_deleted_right_are_not_reported(scene: Scene) -> None:
     with scene.editing() as database:
         database.delete("config_value", application=app.name, field="password")
         role.apply(database)
-    assert scene.m1.ok("GET", f"{app.path}/config/in?reveal=true")["properties"] == {"host": "h"}
+    assert scene.m1.refused("GET", f"{app.path}/config/in?reveal=true")["type"] == "row-not-trusted"
     assert not role.works(scene.m1)
-    assert {role.row, f"config {app.name}/in"}.isdisjoint(reported_rows(scene.m1))
+    wait_for(lambda: scene.m1.ok("GET", "/v1/status")["held"] == ["", app.name], "the roles and the application are held")
 
 
 @pytest.mark.parametrize("is_deleted", [True, False], ids=["deleted", "moved"])
-def test_next_mapping_applies_if_the_first_one_is_out_of_the_way(scene: Scene, is_deleted: bool) -> None:
+def test_next_mapping_applies_if_the_first_one_is_moved_but_not_if_it_is_deleted(scene: Scene, is_deleted: bool) -> None:
     app = data_edits.two_mappings(scene)
     gets_second = app.shows("credentials", caller=None)
     assert not gets_second(scene.m1)
@@ -71,7 +76,7 @@ def test_next_mapping_applies_if_the_first_one_is_out_of_the_way(scene: Scene, i
         database.update("mapping", {"application": app.name, "principal": OWN_USER}, position=3)
         for table in ("mapping_value", "mapping") if is_deleted else ():
             database.delete(table, application=app.name, principal=OWN_USER)
-    assert gets_second(scene.m1)
+    assert gets_second(scene.m1) != is_deleted
 
 
 def test_single_use_ticket_works_again_if_its_row_is_deleted(scene: Scene) -> None:
@@ -85,31 +90,7 @@ def test_single_use_ticket_works_again_if_its_row_is_deleted(scene: Scene) -> No
     assert scene.m1.ok("POST", f"{app.path}/tickets/redeem", body)["credentials"] == {"password": PASSWORD}
 
 
-@pytest.fixture
-def notified_scene(request: pytest.FixtureRequest, tmp_path: Path, authority: Authority, postgres: Postgres) -> Iterator[Scene]:
-    """With SQLite, a server drops its whole cache whenever it notices an earlier write, which can be after `settle`."""
-    with running_scene(request, tmp_path, authority, "postgresql") as scene:
-        scene.settle()
-        yield scene
-
-
-def test_server_answers_from_its_cache_until_a_change_is_announced(notified_scene: Scene) -> None:
-    scene = notified_scene
-    app = App(scene, users=[MALLORY])
-    scene.settle()
-    scene.show_everywhere(app.reveals())
-    # A row leaves the cache once more when the local copy gets it. The other configuration is that of `settle`.
-    wait_for(lambda: scene.s1.ok("GET", "/v1/status")["local_copy"]["configurations"] == 2, "the copy of s1 has the configuration")
-    assert app.reveals()(scene.s1)
-    with sql(scene.fleet.url) as database:
-        database.delete("config_value", application=app.name)
-    assert app.reveals()(scene.s1)
-    with scene.editing():
-        pass
-    assert not app.reveals()(scene.s1)
-
-
-def test_right_that_is_hidden_during_its_removal_comes_back(scene: Scene) -> None:
+def test_right_that_is_hidden_during_its_removal_does_not_come_back(scene: Scene) -> None:
     set_role(scene, "sso_administrator", "hidden", is_member=True)
     old = scene.rows("role_member", principal="certificate:hidden")
     edit = as_administrator(scene, "hidden", lambda sql: sql.put_back(old))
@@ -118,7 +99,7 @@ def test_right_that_is_hidden_during_its_removal_comes_back(scene: Scene) -> Non
     set_role(scene, "sso_administrator", "hidden", is_member=False)
     with scene.editing() as database:
         edit.apply(database)
-    assert edit.works(scene.m1)
+    assert not edit.works(scene.m1)
 
 
 @pytest.mark.slow
@@ -133,23 +114,23 @@ def test_certificate_that_is_hidden_during_the_removal_of_its_server_is_not_revo
     assert own_scene.m1.call("GET", "/v1/peer/keyring", files=s1.files)[0] == 200
 
 
-def test_older_settings_come_back_and_are_reported(scene: Scene) -> None:
+def test_older_settings_do_not_come_back_and_are_reported(scene: Scene) -> None:
     app = App(scene, "individual", flags={"ticket_timeout": 3600})
     old = app.rows()
     app.put(flags={"ticket_timeout": 10})
     with scene.editing() as database:
         database.put_back(old)
     shown = scene.m1.ok("GET", app.path)
-    assert (shown["enabled"], shown["flags"]["ticket_timeout"], wait_for_report(scene.m1, app.row)) == (True, 3600, "outdated")
+    assert (shown["enabled"], shown["flags"]["ticket_timeout"], wait_for_report(scene.m1, app.row)) == (True, 10, "outdated")
 
 
-def test_older_values_and_mappings_are_accepted_after_a_restart(scene: Scene) -> None:
+def test_older_values_and_mappings_are_refused_after_a_restart_too(scene: Scene) -> None:
     edits = {name: case.prepare(scene) for name, case in CASES.items() if case.needs_memory}
     with scene.editing() as database:
         for edit in edits.values():
             edit.apply(database)
     scene.restart([scene.s1])
-    assert [name for name, edit in edits.items() if edit.works(scene.s1)] == list(edits)
+    assert [name for name, edit in edits.items() if edit.works(scene.s1)] == []
     assert [name for name, edit in edits.items() if edit.works(scene.m1)] == []
 
 
@@ -235,6 +216,14 @@ def test_adoption_signs_a_forged_row(own_scene: Scene) -> None:
     with own_scene.editing() as database:
         for edit in edits.values():
             edit.apply(database)
+    own_scene.fleet.stop()
+    for server in own_scene.fleet.servers:  # otherwise, they would hand in the genuine rows
+        for copy in server.root.rglob("local-copy-*"):
+            copy.unlink()
+    with sql(own_scene.fleet.url) as database:
+        for table in ("lost_change", "latest_change"):
+            database.run(f"DELETE FROM {table}")  # noqa: S608  our own names
+    own_scene.restart()
     adopt_rights(own_scene.m1)
     own_scene.settle()
     assert [name for name, edit in edits.items() if not edit.works(own_scene.m1)] == []

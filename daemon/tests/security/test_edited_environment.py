@@ -57,6 +57,8 @@ def test_sso_stays_disabled(scene: Scene) -> None:
         assert [edit.works(server) for server in scene.fleet.servers] == [False, False], name
         wait_for(lambda: "environment" in rejected_tables(scene.m1), f"m1 reports {name}")
         assert edit.row in reported_rows(scene.m1)
+        scene.decide("keep")
+        assert [edit.works(server) for server in scene.fleet.servers] == [False, False], name
         scene.m1.ok("PUT", "/v1/sso", {"enabled": True})
         scene.show_everywhere(edit.works)
 
@@ -115,6 +117,7 @@ def test_row_that_names_an_unknown_secret_gives_nothing(scene: Scene) -> None:
             database.update(table, dict(zip(PRIMARY_KEYS[table], key.split("/"), strict=True)), signature=UNKNOWN_SIGNATURE)
     assert [[name for name in names if edits[name].works(server)] for server in scene.fleet.servers] == [[], []]
     assert {edit.row for edit in edits.values()} <= reported_rows(scene.m1).keys()
+    scene.decide("keep")
     for app in scene.applications[first:]:
         app.delete()
 
@@ -162,6 +165,7 @@ def test_export_and_import_make_no_edit_valid(scene: Scene) -> None:
     with scene.editing() as database:
         for edit in edits.values():
             edit.apply(database)
+    scene.decide("keep")
     export = scene.m1.ok("GET", "/v1/export")
     assert export.pop("next") is None
     scene.m1.ok("POST", "/v1/import?with_rights=true", export)
@@ -171,7 +175,8 @@ def test_export_and_import_make_no_edit_valid(scene: Scene) -> None:
         edit = CASES[name].prepare(scene)
         with scene.editing() as database:
             edit.apply(database)
-        assert scene.m1.refused("GET", "/v1/export")["type"] == "row-not-trusted", name
+        assert scene.m1.refused("GET", "/v1/export")["type"] in {"row-not-trusted", "database-rolled-back"}, name
+        scene.decide("keep")
         scene.applications[-1].delete()
         scene.m1.ok("GET", "/v1/export")
 
@@ -208,12 +213,14 @@ def test_restored_database_brings_back_no_right_and_the_repair_accepts_only_its_
     wait_for(lambda: all(each.ok("POST", "/v1/refresh", {})["database"]["reachable"] for each in scene.fleet.servers), "it is back")
     forged = CASES["new_administrator"].prepare(scene)
     rights["forged"] = forged.works
-    with scene.editing() as database:
+    with sql(scene.fleet.url) as database:
         forged.apply(database)
     for server in scene.fleet.servers:
+        wait_for(
+            lambda server=server: app.name in server.ok("POST", "/v1/refresh", {})["held"], f"{server.name} holds the application"
+        )
         assert (working(server), old_password(server)) == ([], False)
-        assert {app.row, forged.row} <= reported_rows(server).keys()
-        wait_for_report(server, f"config {app.name}/in")  # the server may have answered with the new password from its cache
+        wait_for_report(server, forged.row)
 
     m1.ok("POST", "/v1/master/repair", {"newer_rows": "keep"})
     scene.show_everywhere(old_password)

@@ -155,6 +155,10 @@ def repair(scene: Scene, _: list[App]) -> None:
     scene.m1.ok("POST", "/v1/master/repair", {})
 
 
+def keep_the_edited_rows(scene: Scene, _: list[App]) -> None:
+    scene.decide("keep")
+
+
 def add_role_members(scene: Scene, _: list[App]) -> None:
     """Like `ssoctl role add`."""
     for each in scene.m1.ok("GET", "/v1/roles")["roles"]:
@@ -178,14 +182,11 @@ def change_mappings_without_their_credentials(scene: Scene, applications: list[A
 
 def add_a_user_to_applications(scene: Scene, applications: list[App]) -> None:
     """Read each application, and write it back with one more user."""
-    refused = 0
     for app in applications:
         shown = scene.m1.ok("GET", app.path)
         kept = {name: shown[name] for name in ("description", "contact", "administrators", "fields")}
         status, _ = scene.m1.call("PUT", app.path, kept | {"users": [*shown["users"], "group:new"]})
-        refused += status == 409
-        assert status in {409, 422 if shown["type"] == "host_group" else 200}
-    assert refused == scene.fleet.url.startswith("postgresql")  # a local copy has a later application with the name of one
+        assert status == (422 if shown["type"] == "host_group" else 200)
 
 
 def write_applications_without_optional_settings(scene: Scene, applications: list[App]) -> None:
@@ -199,6 +200,7 @@ def write_applications_without_optional_settings(scene: Scene, applications: lis
 WRITES = {
     rotate_and_prune: "",
     repair: "",
+    keep_the_edited_rows: "",
     add_role_members: "role_member",
     change_one_field_of_configurations: "config",
     change_mappings_without_their_credentials: "mapping",

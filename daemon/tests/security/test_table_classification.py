@@ -38,6 +38,10 @@ TABLES_WITHOUT_ACCESS = {
     "takeover_pause": MASTERSHIP,
     "takeover_standby": MASTERSHIP,
     "redeemed_ticket": "a row only refuses a ticket. SECURITY.md states what deleting one allows",
+    # The attacker of support/restore_model.py edits these three.
+    "writer": "a count only says where to look for changes",
+    "latest_change": "a false record can only make a server refuse an entry",
+    "lost_change": "a lost row counts only with its signature, and a server gives its own up only for the master's tag",
     # test_edited_history.py edits these two.
     "history": "a false row can mislead about authors, and about which genuine version a rollback picks, but gives nobody a value",
     "old_version": "the envelope opens only in its own place, and only for those who may read the old versions of that place",

@@ -41,7 +41,6 @@ class Site(Timeline):
             self._changes += announced.changes
 
         host.database.subscribe_to_commits(on_commit)
-        host.feed.subscribe(host.rights_monitor)
         host.database.lost = self.is_database_lost or host.node.state.server in self._cut_off
         if not host.database.lost:
             host.feed.mark_connected()
@@ -60,7 +59,8 @@ class Site(Timeline):
             await host.policy.reload()
         while await host.copy_follower.step():
             pass
-        await host.rights_monitor.read_announced(0)
+        await host.offline.follow_master()
+        await host.write_back.close_returned()
         await drain()
 
     async def catch_up(self, seconds: float = 1) -> None:

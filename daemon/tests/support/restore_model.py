@@ -1,53 +1,51 @@
-"""Drives three simulated servers through changes, restores and faults. restore_checks.py compares them with the oracle."""
+"""Drives three simulated servers through changes, restores, faults and attacks, and compares their answers with the oracle."""
 
 from __future__ import annotations
 
 import itertools
 import random
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import Awaitable
+from contextlib import suppress
 from dataclasses import replace
-from datetime import timedelta
 from typing import Any, NamedTuple
 
-from history_fixtures import FIELDS, config, define, now, roll_back
-from offline_fixtures import DAY, Site
-from restore_checks import EXTRA, NAMES, PENDING, ROLE, Checks, Content, content_of
-from restore_oracle import DEFINITION, Branch, Holding, Oracle, Server, State
-from simulation import ADMIN, Host
+from history_fixtures import FIELDS, caller, config, define
+from offline_fixtures import Site, outcome, unit_password
+from restore_oracle import DISABLED, Fact, Holder, Oracle, newest
+from simulation import ADMIN
 from timeline import Snapshot
 
-from ssod.core.generation import GenerationRule
-from ssod.core.pending import Claimant
 from ssod.db.entry_writer import WriteOptions
 from ssod.db.records import UnitCredential
-from ssod.errors import DatabaseUnavailable, SsodError
-from ssod.pending.repository import ConfigKey
-from ssod.schemas.applications import Field
+from ssod.errors import DatabaseUnavailable, MappingDisabled, SsodError
+from ssod.history.repository import read_old_version
+from ssod.mappings.service import MappingSpec
+from ssod.schemas.applications import ApplicationType, Field
 
-KEY = ConfigKey("store", "a")
+CONFIGS, MAPPINGS, USERS = ("config:a", "config:b"), ("mapping:user:m", "mapping:user:n"), ("user:x", "user:y")
+GRANT, MEMBER, ROLE = "grant:app.service", "member:user:r", "sso_auditor"
+KEYS = (*CONFIGS, *MAPPINGS, *USERS, GRANT, MEMBER)
+# The keys that one hold covers.
+STORE, PEOPLE, ROLES = ("config:", "user:", "grant:"), ("mapping:",), ("member:",)
 # The steps of one episode come mostly from one of these groups, so that they meet. A name occurs as often as it should be chosen.
 THEMES = [
-    ["write", "write", "write", "merge", "generate", "delete", "undelete"],
-    ["write", "write", "delete", "destroy", "destroy"],
-    ["stage", "stage", "activate", "activate", "discard", "write", "roll_back"],
-    ["recreate", "write", "write", "delete_application", "roll_back", "change_users"],
-    ["change_users", "change_users", "change_right", "change_right", "remove_field", "write"],
-    ["remove_field", "remove_field", "add_field", "add_field", "write", "write", "merge", "roll_back"],
+    ["write", "write", "write", "merge", "merge", "delete", "destroy", "switch_field"],
+    ["write_mapping", "write_mapping", "switch_mapping", "switch_mapping", "delete_mapping"],
+    ["switch_user", "switch_user", "switch_grant", "switch_member", "write"],
+    ["recreate", "write", "write", "switch_user", "switch_field"],
 ]
-RARE = ["rotate", "lose_last_commit", "edit_row", "first_read", "dump", "repair", "put_back"]
-FAULTS = [
-    "restart",
-    "restart",
-    "stop",
-    "cut_off",
-    "cut_off",
-    "isolate",
-    "lose_database",
-    "lose_copy",
-    "lose_notifications",
-    "expire",
-    "set_clock_back",
-]
+RARE = ["rotate", "lose_last_commit", "dump", "repair", "put_back", "edit_column", "put_back_row"]
+FAULTS = ["restart", "restart", "stop", "stop", "stop", "cut_off", "cut_off", "isolate", "lose_copy", "lose_notifications"]
+# Whoever writes to the database can set each column that no signature covers.
+FORGED_COLUMNS = [
+    *(f"{table} SET {each}" for table in ("latest_change", "lost_change") for each in ("stamp = stamp + 999999999", "stamp = stamp - 999999999",
+      "effect = 'whole'", "effect = 'partial'", "effect = 'disabled'", "commit_number = commit_number + 5", "writer = 'other'",
+      "version = version + 1", "value_count = 0", "value_count = 9", "application = 'other'", "key2 = key2 || 'x'", "caller = 'x'")),
+    *(f"lost_change SET {each}" for each in ("status = 'closed'", "status = 'kept'", "status = 'open'", "status = 'missing'", "content = NULL",
+      "content = x'00'", "rank = stamp + 999999999999", "tag = NULL", "went_back = 0", "identity = 7", "decided_at = 1")),
+    "writer SET commits = commits + 100",
+    "writer SET commits = 0",
+]  # fmt: skip
 
 
 class Step(NamedTuple):
@@ -57,17 +55,9 @@ class Step(NamedTuple):
     seed: int
 
 
-class Mark(NamedTuple):
-    """A time to which an application can go back. `branch` is None if the servers may have served something else."""
-
-    time: int
-    step: int
-    branch: Branch | None
-
-
 class Dump(NamedTuple):
     snapshot: Snapshot
-    branch: Branch
+    database: Holder
     rotations: int
 
 
@@ -78,493 +68,503 @@ class Impossible(Exception):
 def choose_steps(seed: int, count: int) -> list[Step]:
     source = random.Random(seed)  # noqa: S311  a seeded test
     names: list[str] = []
+    rare = RARE if seed % 3 == 0 else RARE[:-2]  # after an attack, the oracle expects less
 
     def some(theme: list[str], least: int, most: int) -> list[str]:
         groups = source.choices(
-            [theme, source.choice(THEMES), RARE, FAULTS, ["heal"]], [12, 2, 2, 3, 1], k=source.randint(least, most)
+            [theme, source.choice(THEMES), rare, FAULTS, ["heal"]], [12, 2, 3, 5, 1], k=source.randint(least, most)
         )
         return [source.choice(each) for each in groups]
 
     while len(names) < count:  # each episode is about one restore, and may lack any of its parts
         theme = source.choice(THEMES)
-        parts = [some(theme, 0, 3), ["dump"], some(theme, 2, 6), ["put_back"], some(theme, 0, 3), ["heal"], ["repair"]]
-        parts += [source.choice([[], ["repair"], ["lose_database"], ["lose_database", "restart"]]), ["heal"]]
-        names += [name for part in parts if source.random() < 0.85 for name in part]
+        parts = [some(theme, 0, 2), ["dump"], some(theme, 2, 5), source.choice([[], [], ["swap_servers"]]), ["put_back"]]
+        parts += [
+            some(theme, 0, 3),
+            ["heal"],
+            some(theme, 0, 1),
+            ["repair"],
+            source.choice([[], ["repair"], ["cut_power"]]),
+            ["heal"],
+        ]
+        names += [name for part in parts if source.random() < 0.9 for name in part]
     return [Step(name, source.randrange(1000)) for name in names[:count]]
 
 
 class Model:
     def __init__(self, site: Site) -> None:
-        self.site = site
-        self.oracle = Oracle({"m1": Server(None), "m2": Server(None), "s1": Server(set())})
-        self.checks = Checks(site, self.oracle)
+        self.site, self.oracle = site, Oracle({name: Holder() for name in ("m1", "m2", "s1")})
         self.random = random.Random(0)  # noqa: S311  a seeded test
         self.dumps: list[Dump] = []
-        self._steps = itertools.count(1)
-        self._marks: list[Mark] = []
-        # The last step that may have removed the extra field. The ledger has only the time of the last removal.
-        self._last_removal = 0
+        self._tokens = itertools.count(1)
         self._rotations = self._rotations_in_database = 0
-        # Contents that several versions have.
-        self._copied: set[tuple[str, ...] | None] = set()
-        self._has_removed_field = self._has_restored = False
-        self._removed_values: set[str] = set()
-        # An undelete may bring back the extra values that counted when their entry was deleted.
-        self._deleted_values: set[str] = set()
-        self._expiries = 0
+        # For each key, the lost fact that `keep` has kept, and the fact of that decision.
+        self._kept: dict[str, tuple[Fact, Fact]] = {}
+        self._ever_kept: set[str] = set()
+        self._saved_rows: list[tuple[str, str, dict[str, list[tuple[object, ...]]]]] = []
 
     async def begin(self) -> None:
-        await self.site["m1"].applications.delete(ADMIN, "store", with_data=True, dry_run=False)
-        await self._create("m1")
-        await self.settle()
-        for step in (Step("write", 0), Step("write", 1), Step("write", 4), Step("dump", 0)):
+        await define(self.site["m1"], "people", type=ApplicationType.INDIVIDUAL, users=("user:m", "user:n"))
+        await self._define("m1", "first", USERS)
+        for step in (
+            Step("write", 0),
+            Step("write", 1),
+            Step("write_mapping", 0),
+            Step("write_mapping", 1),
+            Step("switch_grant", 0),
+        ):
             await self.run(step)
 
     async def run(self, step: Step) -> None:
         self.random.seed(step.seed)
-        try:
+        with suppress(Impossible):
             await getattr(self, step.name)()
-        except Impossible:
-            if step.seed % 3 or ("m1" in self.site.running and self.checks.has_database("m1")):
-                return
-            await self.heal()  # otherwise, most steps of a history could be impossible
         await self.settle()
-        self.checks.fresh_content = None
-        self._marks.append(Mark(now(), next(self._steps), None if self._has_restored else self.oracle.branch))
 
     async def finish(self) -> None:
-        await self.heal()
-        await self.settle()
+        """In the end, one repair makes everything work, also without the database."""
+        await self.run(Step("heal", 0))
         await self._repair("restore")
         await self.settle()
-        await self.checks.check_healed()
-        await self.run(Step("activate", 0))
+        assert not any(host.node.rights.has_lost_changes for host in self.site.running.values()), "a hold stays"
         await self.site.cut_power("m1", "m2", "s1")
-        await self.checks.check_reads()
+        await self._check_reads()
 
     async def settle(self) -> None:
-        await self._catch_up()
-        if await self.checks.check_reads():
-            await self._catch_up()
-
-    async def _catch_up(self) -> None:
         await self.site.catch_up(31)
-        connected = self.checks.connected()
-        if "m1" in connected and self.checks.has_database("m1"):
-            self.oracle.share_ledgers(name for name in connected if self.site[name].node.keyring is not None)
-        for name, host in self.site.running.items():
-            if self.checks.has_database(name) and host.node.keyring is not None:
-                self.oracle.read_database(name)
+        self.site.notify()  # of what the servers have handed in
+        for host in self.site.running.values():
+            await self.site.poll(host)
+        oracle, with_database = self.oracle, [name for name in self.site.running if self._has_database(name)]
+        oracle.share(with_database)
+        for name in set(self._connected()) - set(with_database) if "m1" in with_database and not oracle.is_forged else ():
+            if self.site[name].node.is_attached and self.site[name].copy.header is not None:
+                oracle.servers[name] = oracle.servers[name].learn(Holder(oracle.database.decided), with_rows=False)
+        await self._check_reads()
+
+    def _connected(self) -> list[str]:
+        return sorted(self.site.running.keys() - self.site.world.network.isolated)
+
+    def _has_database(self, name: str) -> bool:
+        return not self.site[name].database.lost and self.site[name].node.keyring is not None
+
+    # What the servers answer
+
+    async def _read(self, name: str, key: str) -> str | None:
+        """None stands for any refusal."""
+        host, (kind, _, subject) = self.site[name], key.partition(":")
+        with suppress(SsodError):
+            if kind == "config":
+                values = (await host.configs.get(ADMIN, "store", subject, reveal=True)).properties
+                return f"{values['password']} {values['host']}"
+            if kind == "mapping":
+                try:
+                    return (await host.credentials.look_up_own(caller(subject), "people")).credentials["password"]
+                except MappingDisabled:
+                    return DISABLED
+            if kind == "grant":
+                return "yes" if await unit_password(host) not in {"Forbidden", "RowNotTrusted", "DatabaseUnavailable"} and (
+                    await host.unit_credentials._find_grant(subject, "pw")) else None  # fmt: skip
+            application = await host.policy.load_served_application("store") if kind == "user" else None
+            right = "read configuration" if kind == "user" else "read roles"
+            return (
+                "yes" if host.authorizer.has_right(caller(key if kind == "user" else subject).caller, right, application) else None
+            )
+        return None
+
+    async def _check_reads(self) -> None:
+        oracle = self.oracle
+        for name, key in itertools.product(sorted(self.site.running), KEYS):
+            if (name, key) == ("s1", "config:a"):  # so that a plain server has only the records of this one
+                continue
+            found, where = await self._read(name, key), f"{key} on {name}"
+            if found not in {None, DISABLED}:
+                assert found in oracle.may_serve(name, key), f"{where} is {found}, although it has heard of a later change"
+                destroyed = oracle.destroyed.get(found)
+                assert destroyed not in oracle.servers[name].knows, f"{where} is {found}, which was destroyed"
+            if self._has_database(name) and not oracle.is_forged:
+                await self._check_with_database(name, key, found)
+
+    async def _check_with_database(self, name: str, key: str, found: str | None) -> None:
+        oracle, where = self.oracle, f"{key} on {name} is {found}"
+        last, lost = newest(oracle.database.knows, key), newest(oracle.database.undecided, key)
+        if last is None:
+            return
+        if key in (*CONFIGS, *MAPPINGS) and oracle.is_forked(last):
+            assert found in {None, DISABLED}, f"{where}, although that has built on an older version"
+        elif key in MAPPINGS and lost is not None and lost.takes_away and lost.step > getattr(oracle.stored(key), "step", 0):
+            assert found in {None, DISABLED}, f"{where}, although a lost change has taken it away"
+        elif oracle.is_complete and await self._is_usable(name, last):
+            is_served = not oracle.database.undecided or (key in CONFIGS and last in oracle.database.rows and not self._is_mixed())
+            assert found == last.value or not is_served, f"{where}, instead of {last}"
+
+    async def _is_usable(self, name: str, fact: Fact) -> bool:
+        application = self.site[name].policy.cached_application("store")
+        if not fact.key.startswith(STORE):
+            return True
+        return application is not None and application.enabled and application.description == fact.owner
+
+    def _is_mixed(self) -> bool:
+        """Whether the lost changes include those of an application's name that was used again."""
+        return len({each.owner for each in self.oracle.facts if each.key in CONFIGS}) > 1
 
     # Changes
 
     def _writer(self, *choices: str) -> str:
-        ready = [name for name in self.checks.connected() if self.checks.has_database(name)]
-        if "m1" not in ready or self._rotations_in_database < self._rotations or not set(choices or ready) & set(ready):
+        ready = [name for name in self._connected() if self._has_database(name) and name in (choices or self.oracle.servers)]
+        if (
+            "m1" not in self._connected()
+            or not self._has_database("m1")
+            or not ready
+            or self._rotations_in_database < self._rotations
+        ):
             raise Impossible
-        return self.random.choice(sorted(set(choices or ready) & set(ready)))
+        return self.random.choice(ready)
 
-    def _definition(self) -> State:
-        if (definition := self.oracle.branch.live(DEFINITION)) is None or DEFINITION in self.oracle.branch.forged:
-            raise Impossible
-        return definition
-
-    def _state(self, key: str, content: tuple[str, ...] | None, owner: str | None = None, **more: Any) -> State:
-        return State(key, next(self._steps), self.oracle.era, owner or self._definition().owner, content, **more)
-
-    def _token(self, kind: str) -> str:
-        return f"{kind}{next(self._steps)}"
-
-    def _newer(self, name: str, key: str) -> dict[State, Holding]:
-        current = None if key in self.oracle.branch.forged else self.oracle.branch.current.get(key)
-        lost = self.oracle.lost_states(name, key)
-        return {
-            state: each for state, each in lost.items() if not current or state.step > current.step or state.owner != current.owner
-        }
-
-    async def _attempt(self, work: Awaitable[object], permitted: Collection[str] = (), *, must_fail: bool = False) -> None:
+    async def _change(self, keys: tuple[str, ...], work: Awaitable[object], *allowed: str, takes_away: bool = False) -> None:
+        """A held application takes no change, but taking access away always works."""
+        oracle = self.oracle
         try:
             await work
         except SsodError as error:
-            assert type(error).__name__ in permitted, f"unexpected refusal: {error!r}"
+            may_be_held = any(each.key.startswith(keys) for each in oracle.database.undecided) or not oracle.is_complete
+            permitted = {*allowed, *(["DatabaseRolledBack", "RowNotTrusted"] if may_be_held and not takes_away else [])}
+            assert oracle.is_forged or type(error).__name__ in permitted, f"unexpected refusal: {error!r}"
             raise Impossible from None
-        assert not must_fail, "a write has built on an older state, although the server has a newer one"
+        assert takes_away or not oracle.must_hold(keys), "a held application has taken a change"
 
-    async def _change(
-        self, name: str, work: Awaitable[object], builds_on: Collection[str] = (), also: Collection[str] = ()
-    ) -> None:
-        """A change of configurations or grants."""
-        oracle, owner = self.oracle, self.oracle.branch.current[DEFINITION].owner
-        newer = {state: each for key in builds_on for state, each in self._newer(name, key).items() if state.owner == owner}
-        is_blocked = any(each.owner != owner for each in self._newer(name, DEFINITION)) or oracle.branch.forged.intersection(
-            builds_on
-        )
-        is_blocked = is_blocked or any(oracle.is_destroyed(each) for key in builds_on if (each := oracle.branch.live(key)))
-        lost_removals = self._removed_values - oracle.branch.removed if self._has_restored else set()  # each has made a version
-        is_blocked = is_blocked or any(
-            f"x{each.content[0]}" in lost_removals for key in builds_on if (each := oracle.branch.live(key)) and each.content
-        )
-        # The ledger names what another server has.
-        is_blocked = is_blocked or any(self._newer(other, key) for other in oracle.servers for key in builds_on)
-        if name != "m1":  # the master tells it of the losses
-            newer |= {
-                state: each
-                for key in builds_on
-                for state, each in self._newer("m1", key).items()
-                if state.owner == owner and each.first == oracle.era
-            }
-            is_blocked = is_blocked or bool(self._undecided() and builds_on)
-        must_fail = any(state.content and oracle.is_intact(state, each) for state, each in newer.items())
-        must_fail = must_fail and all(state.content for state in newer)
-        await self._attempt(work, {*also, *["RowNotTrusted"] * bool(newer or is_blocked)}, must_fail=must_fail)
+    def _record(self, name: str, key: str, value: str | None, owner: str = "", base: Fact | None = None) -> Fact:
+        fact = self.oracle.record(name, key, value, owner, base)
+        if self.site[name].node.rights.holds and any(each.key == key for each in self.oracle.database.undecided):
+            self.oracle.database = replace(self.oracle.database, decided=self.oracle.database.decided - {fact})
+        return fact
 
-    def _undecided(self) -> list[str]:
-        """The refusal of work on the history, which may lack what the copies have."""
-        return ["RowNotTrusted"] * (self._has_restored or self.checks.has_forged)
+    async def _definition(self, name: str) -> Any:
+        try:
+            return await self.site[name].applications.get(ADMIN, "store")
+        except SsodError:
+            raise Impossible from None
 
-    def _record(self, name: str, *states: State) -> None:
-        self.oracle.record(*states)
-        self._write_extra_values([each for each in self.oracle.extra_values if not self.oracle.is_of_removed_field(name, each)])
-        for each in states:  # a server remembers what it has written, even if it does not copy it
-            self.oracle.servers[name].held[each] = Holding(self.oracle.era, self.oracle.era, is_sure=False)
-
-    def _write_extra_values(self, values: Collection[str]) -> None:
-        """A write may have taken over these values."""
-        self.oracle.extra_values |= dict.fromkeys(values, next(self._steps))
-
-    def _note_field_removal(self, name: str, *, is_sure: bool) -> None:
-        self._last_removal = self._withdraw(name, ())
-        self.oracle.field_removals += [self._last_removal] * is_sure
-
-    def _withdraw(self, name: str, users: Collection[str]) -> int:
-        step = next(self._steps)
-        self.oracle.withdrawals += [(each, step) for each in users]
-        self.oracle.servers[name].informed.add(step)
-        return step
+    def _live(self, *keys: str) -> Fact:
+        if not (facts := [each for key in keys if (each := self.oracle.stored(key)) and each.value]) or self.oracle.is_forged:
+            raise Impossible
+        return self.random.choice(facts)
 
     def _put(self, name: str, key: str, values: dict[str, str], **options: Any) -> Awaitable[object]:
-        return self.site[name].config_writer.put(ADMIN, "store", key, values, WriteOptions(**options), dry_run=False)
-
-    def _live(self, *keys: str) -> State:
-        self._definition()
-        if not (states := [each for key in keys if (each := self.oracle.branch.live(key))]):
-            raise Impossible
-        return self.random.choice(states)
+        return self.site[name].config_writer.put(
+            ADMIN, "store", key.partition(":")[2], values, WriteOptions(**options), dry_run=False
+        )
 
     async def write(self, *writers: str) -> None:
-        name, key, definition = self._writer(*writers), self.random.choice(NAMES), self._definition()
-        values = {"password": self._token("p"), "host": "h"}
-        if all(each.has_extra_field for each in (definition, *self._newer(name, DEFINITION))):
-            values[EXTRA] = f"x{values['password']}"
-        await self._change(name, self._put(name, key, values))
-        self._record(name, self._state(key, content_of(values)))
-        if EXTRA in values:
-            self._write_extra_values([values[EXTRA]])
-            self.checks.fresh_content = content_of(values)
+        name, key, password = self._writer(*writers), self.random.choice(CONFIGS), f"p{next(self._tokens)}"
+        definition = await self._definition(name)
+        await self._change(STORE, self._put(name, key, {each.name: "h" for each in definition.fields} | {"password": password}))
+        self._record(name, key, f"{password} h", definition.description)
 
     async def merge(self) -> None:
-        name, before, host = self._writer(), self._live(*NAMES), self._token("h")
-        await self._change(name, self._put(name, before.key, {"host": host}, merge=True), [before.key])
-        self._record(name, self._state(before.key, ((before.content or ())[0], host)))
-
-    async def generate(self) -> None:
-        name, key, _ = self._writer(), self.random.choice(NAMES), self._definition()
-        work = self._put(name, key, {}, merge=True, generate={"password": GenerationRule()})
-        await self._change(name, work, [key], ["ConfigDeleted"] * (key in self.oracle.branch.current))
-        if self.oracle.branch.live(key) is None:
-            self._record(name, self._state(key, content_of(await self.checks.read_stored(name, key))))
+        name, before, host = self._writer(), self._live(*CONFIGS), f"h{next(self._tokens)}"
+        await self._change(STORE, self._put(name, before.key, {"host": host}, merge=True))
+        self._record(name, before.key, f"{(before.value or '').split()[0]} {host}", before.owner, before)
 
     async def delete(self) -> None:
-        name, key = self._writer(), self._live(*NAMES).key
-        await self._change(name, self.site[name].config_writer.delete(ADMIN, "store", key, dry_run=False))
-        self._deleted_values |= {each for each in self.oracle.extra_values if not self.oracle.is_of_removed_field(name, each)}
-        self._record(name, self._state(key, None))
-
-    async def undelete(self) -> None:
-        name, key, owner = self._writer(), self.random.choice(NAMES), self._definition().owner
-        last = self.oracle.branch.current.get(key)
-        if last is None or last.content is not None or last.owner != owner:
-            raise Impossible
-        gone = ["VersionNotFound", "RollbackRefused"] * bool(self.oracle.destroyed or self.oracle.era or self.checks.has_forged)
-        await self._change(
-            name, self.site[name].history.undelete(ADMIN, config(key), dry_run=False), (), [*gone, *self._undecided()]
-        )
-        content = content_of(await self.checks.read_stored(name, key))
-        self._copied |= {content} if self._has_removed_field or self.oracle.era else set()
-        self._write_extra_values([each for each in self.oracle.extra_values if each in self._deleted_values])
-        self._record(name, self._state(key, content))
+        name, before = self._writer(), self._live(*CONFIGS)
+        await self._change(STORE, self.site[name].config_writer.delete(ADMIN, "store", before.key.partition(":")[2], dry_run=False))
+        self._record(name, before.key, None, before.owner)
 
     async def destroy(self) -> None:
-        name, key, definition = self._writer(), self.random.choice(NAMES), self._definition()
-        if self.oracle.is_void(definition) or not definition.users or self._newer(name, DEFINITION):
-            raise Impossible
-        versions, current = await self.checks.read_history(name, key), self.oracle.branch.live(key)
-        # If `keep` has accepted a destroyed version, the removal of a field can have made a second one from it.
-        twins = {content for _key, content in self.oracle.destroyed if self._has_removed_field}
-        if not (choices := sorted(set(versions.values()) - self._copied - twins - {current and current.content})):
-            raise Impossible
-        content = self.random.choice(choices[-2:])
-        numbers = [number for number, each in versions.items() if each == content]
-        await self._change(name, self.site[name].history.destroy(ADMIN, config(key), numbers, dry_run=False), (), self._undecided())
-        self.oracle.destroyed[key, content] = self._withdraw(name, ())
-        self.checks.destroyed_in_era[key, content] = self.oracle.era
+        """Replace a leaked password, and destroy all its versions."""
+        name, before, password = self._writer(), self._live(*CONFIGS), f"p{next(self._tokens)}"
+        await self._change(STORE, self._put(name, before.key, {"password": password, "host": "h"}))
+        fact, entry = self._record(name, before.key, f"{password} h", before.owner), config(before.key.partition(":")[2])
+        versions = [each.number for each in (await self.site[name].history.history(ADMIN, entry)).versions[1:]]
+        with self.site[name].database.read_only_connection() as connection:
+            old = [content.values for each in versions if (content := read_old_version(connection, entry, each))]
+        await self._change(STORE, self.site[name].history.destroy(ADMIN, entry, versions, dry_run=False), "RollbackRefused")
+        self.oracle.destroyed |= {f"{each['password']} {each['host']}": fact for each in old}
 
-    async def stage(self) -> None:
-        name, before, password = self._writer(), self._live("a"), self._token("p")
-        work = self.site[name].pending.stage(ADMIN, KEY, {"password": password}, {}, {}, None, dry_run=False)
-        await self._change(name, work, ["a", PENDING], ["PendingExists"] * bool(self.oracle.branch.live(PENDING)))
-        self._record(name, self._state(PENDING, (password, (before.content or ())[1])))
-        if "s1" in self.checks.connected() and self.checks.has_database("s1"):  # the check for a second host does this
-            self.site["s1"].copy.follow([self.checks.row(PENDING)])
-            self.checks.follow("s1", PENDING)
+    def _put_mapping(self, name: str, key: str, **changes: Any) -> Awaitable[object]:
+        return self.site[name].mappings.put(ADMIN, "people", MappingSpec(key.partition(":")[2], **changes), None, dry_run=False)
 
-    async def activate(self) -> None:
-        name, staged, before = self._writer(), self._live(PENDING), self._live("a")
-        conflict = ["VersionConflict"] * (before.step > staged.step or self._has_removed_field)
-        await self._change(
-            name, self.site[name].pending.activate(ADMIN, KEY, Claimant(), None, dry_run=False), ["a", PENDING], conflict
+    async def write_mapping(self) -> None:
+        """It names no flag, so a disabled mapping stays so."""
+        name, key, password = self._writer(), self.random.choice(MAPPINGS), f"p{next(self._tokens)}"
+        await self._change(PEOPLE, self._put_mapping(name, key, external_id=key, credentials={"password": password}))
+        self._record(name, key, await self._read_own_write(name, key, password), base=self.oracle.stored(key))
+
+    async def _read_own_write(self, name: str, key: str, *expected: str) -> str:
+        before, found = self.oracle.stored(key), await self.site[name].mappings.get(ADMIN, "people", key.partition(":")[2])
+        assert self.oracle.is_forged or not expected or found.enabled == (before is None or before.value != DISABLED)
+        self.site.notify()
+        return (expected[0] if expected else await self._read(name, key) or DISABLED) if found.enabled else DISABLED
+
+    async def switch_mapping(self) -> None:
+        name, key = self._writer(), self._live(*MAPPINGS).key
+        before = newest(self.oracle.database.knows, key)
+        disables = before is None or before.value != DISABLED
+        await self._change(PEOPLE, self._put_mapping(name, key, disabled_by_administrator=disables), takes_away=disables)
+        self._record(name, key, DISABLED if disables else await self._read_own_write(name, key), base=self.oracle.stored(key))
+
+    async def delete_mapping(self) -> None:
+        name, key = self._writer(), self._live(*MAPPINGS).key
+        await self._change(PEOPLE, self.site[name].mappings.delete(ADMIN, "people", key.partition(":")[2], dry_run=False))
+        self._record(name, key, None)
+
+    async def _define(
+        self, name: str, owner: str, users: tuple[str, ...], fields: Any = FIELDS, *, takes_away: bool = False
+    ) -> None:
+        work = define(self.site[name], "store", description=owner, users=users, fields=fields, history={"versions": 100})
+        await self._change(STORE, work, takes_away=takes_away)
+        for user in USERS if not takes_away else set(USERS) - set(users):
+            self._record(name, user, "yes" if user in users else None, owner)
+        for user in users if takes_away and not self.site[name].node.rights.holds else ():
+            self._record(name, user, "yes", owner)
+
+    async def switch_user(self) -> None:
+        name, user = self._writer(), self.random.choice(USERS)
+        before = await self._definition(name)
+        users = tuple(sorted(set(before.users) ^ {user}))
+        await self._define(name, before.description, users, before.fields, takes_away=user in before.users and before.enabled)
+
+    async def switch_field(self) -> None:
+        """Removing a field changes each configuration in part."""
+        name = self._writer()
+        before = await self._definition(name)
+        has_field = len(before.fields) > len(FIELDS)
+        await self._define(name, before.description, before.users, FIELDS if has_field else (*FIELDS, Field("extra", masked=True)))
+        changed = (
+            "SELECT 1 FROM history WHERE name = ? AND fields = '-extra' AND at > (SELECT max(at) FROM history WHERE name = 'store')"
         )
-        content = (staged.content or ())[0], (before.content or ())[1]
-        self._copied |= {content} if any(each.key == "a" and each.content == content for each in self.oracle.states) else set()
-        self._record(name, self._state("a", content), self._state(PENDING, None))
-
-    async def discard(self) -> None:
-        name, _ = self._writer(), self._live(PENDING)
-        await self._change(name, self.site[name].pending.discard(ADMIN, KEY, Claimant(), dry_run=False), ["a", PENDING])
-        self._record(name, self._state(PENDING, None))
-
-    async def _define(self, name: str, owner: str, users: Collection[str], *, has_extra_field: bool) -> None:
-        oracle, marker, newer = self.oracle, self._token("d"), self._newer(name, DEFINITION)
-        others = {state: each for state, each in newer.items() if state.owner != owner and state.content}
-        current = oracle.branch.current.get(DEFINITION)
-        must_fail = any(oracle.is_intact(*each) and (not current or each[0].step > current.step) for each in others.items())
-        fields = (*FIELDS, *[Field(EXTRA, masked=True)] * has_extra_field)
-        changes = {"description": owner, "contact": marker, "users": tuple(sorted(users)), "fields": fields}
-        work = define(self.site[name], "store", **changes, history={"versions": 100})
-        await self._attempt(work, ["RowNotTrusted"] * bool(others), must_fail=must_fail and len(others) == len(newer))
-        before = oracle.branch.live(DEFINITION)
-        known = [before, self._newest_definition(newer, owner)]
-        if before is not None and before.owner == owner:  # the master tells the writer of the lost rights
-            told = {state: each for state, each in self._newer("m1", DEFINITION).items() if each.first == oracle.era}
-            known.append(self._newest_definition(told, owner))
-            newer = {state: each for server in oracle.servers for state, each in self._newer(server, DEFINITION).items()}
-        step = self._withdraw(name, {user for each in known if each for user in each.users}.difference(users))
-        oracle.doubtful += [(user, step) for each in newer for user in each.users.difference(users)]
-        if not has_extra_field:
-            self._note_field_removal(name, is_sure=before is not None and before.has_extra_field)
-        if before is not None and before.has_extra_field and not has_extra_field:
-            values = {f"x{each.content[0]}" for each in oracle.branch.current.values() if each.content and each.key in NAMES}
-            oracle.branch, self._has_removed_field = replace(oracle.branch, removed=oracle.branch.removed | values), True
-            self._copied |= {each.content for each in oracle.branch.current.values()}
-            self._removed_values |= values
-        for user in users:
-            self.checks.add_user(user, owner)
-        self._record(name, self._state(DEFINITION, (marker,), owner, users=frozenset(users), has_extra_field=has_extra_field))
-
-    def _newest_definition(self, lost: dict[State, Holding], owner: str) -> State | None:
-        newest = max(lost, key=lambda each: each.step, default=None)
-        return newest if newest and newest.owner == owner and self.oracle.is_intact(newest, lost[newest]) else None
-
-    async def _create(self, name: str) -> None:
-        await self._define(name, self._token("application"), [self._token("user:u")], has_extra_field=True)
-
-    def _kept_users(self, definition: State) -> list[str]:
-        return sorted(each for each in definition.users if self.oracle.is_entitled(each, definition))
-
-    async def change_users(self) -> None:
-        name, before = self._writer(), self._definition()
-        users = self._kept_users(before)
-        users = self.random.sample(users, len(users) - 1) if len(users) > 1 else [*users, self._token("user:u")]
-        await self._define(name, before.owner, users, has_extra_field=before.has_extra_field)
-
-    async def remove_field(self) -> None:
-        name, before = self._writer(), self._definition()
-        if any(map(self.oracle.is_destroyed, self.oracle.branch.current.values())):  # see docs/reference/known-limits.md
-            raise Impossible
-        await self._define(name, before.owner, self._kept_users(before) or [self._token("user:u")], has_extra_field=False)
-
-    async def add_field(self) -> None:
-        name, before = self._writer(), self._definition()
-        await self._define(name, before.owner, [*self._kept_users(before), self._token("user:u")], has_extra_field=True)
-        self.checks.has_added_field = True
-
-    async def delete_application(self) -> None:
-        name, before = self._writer(), self._definition()
-        await self._attempt(self.site[name].applications.delete(ADMIN, "store", with_data=True, dry_run=False))
-        self._note_deletion(name, before)
-
-    def _note_deletion(self, name: str, before: State) -> None:
-        self._deleted_values |= self.oracle.extra_values.keys()
-        keys = [key for key in self.oracle.branch.current if self.oracle.branch.live(key) and not key.startswith("role:")]
-        self.oracle.application_deletions.append(self._withdraw(name, {*before.users, *(key for key in keys if ":" in key)}))
-        self._record(name, *(self._state(key, None, before.owner) for key in keys))
+        for fact in (
+            each for key in CONFIGS if (each := self.oracle.stored(key)) and self.site.sql(changed, key.partition(":")[2])
+        ):
+            self._record(name, fact.key, fact.value, fact.owner, fact)
 
     async def recreate(self) -> None:
-        if self.oracle.branch.live(DEFINITION) is not None:
-            await self.delete_application()
-            await self._catch_up()
-        await self._create(self._writer())
+        name = self._writer()
+        owner = (await self._definition(name)).description
+        await self._change(STORE, self.site[name].applications.delete(ADMIN, "store", with_data=True, dry_run=False))
+        for key in (key for key in (*CONFIGS, *USERS, GRANT) if (each := self.oracle.stored(key)) and each.value):
+            self._record(name, key, None, owner)
+        await self._define(name, f"application{next(self._tokens)}", USERS[:1])
 
-    async def roll_back(self) -> None:
-        name, oracle = self._writer(), self.oracle
-        if not self._marks or oracle.branch.forged or any(self._newer(name, key) for key in (DEFINITION, *NAMES, PENDING)):
-            raise Impossible
-        before, staged = oracle.branch.live(DEFINITION), oracle.branch.live(PENDING)
-        if before is not None and self._kept_users(before) != sorted(before.users):
-            raise Impossible
-        mark, entries = self.random.choice(self._marks[-self.random.choice([8, 100]) :]), await self.checks.read_entries(name)
-        await self._attempt(roll_back(self.site[name], "store", mark.time), ["RollbackRefused", *self._undecided()])
-        found = await self.checks.read_definition(name)
-        assert found is not None
-        if before is not None and before.owner == found.owner:
-            await self._check_rollback(name, mark, entries)
-        until = mark.step if self._last_removal < mark.step else 0
-        self._write_extra_values([each for each in oracle.extra_values if not oracle.is_of_removed_field(name, each, until)])
-        if not found.has_extra_field:
-            self._note_field_removal(name, is_sure=before is not None and before.owner == found.owner and before.has_extra_field)
-        if before is not None and before.owner != found.owner:
-            self._note_deletion(name, before)
-        elif before is not None:
-            self._withdraw(name, before.users - found.users)
-            assert staged is None or content_of(await self.checks.read_stored(name, PENDING)) == staged.content
-        if before is None or (before.content, before.users) != (found.content, found.users):
-            self._record(name, replace(found, step=next(self._steps), era=oracle.era))
-        self._has_removed_field = True
-        if found.has_extra_field:  # it has come back on purpose
-            oracle.branch = replace(oracle.branch, removed=frozenset())
-        for key, content in (await self.checks.read_entries(name)).items():
-            current = oracle.branch.live(key)
-            self._copied.add(content)
-            if content != (current and current.content):
-                if ":" in key and content is None:
-                    self._withdraw(name, [key])
-                self._record(name, self._state(key, content, current.owner if ":" in key and current else None))
-
-    async def _check_rollback(self, name: str, mark: Mark, before: dict[str, Content | None]) -> None:
-        """If the database has the version of that time, an entry gets it, or is skipped. It never gets another one."""
-        for key in NAMES:
-            if (then := mark.branch and mark.branch.live(key)) and then in self.oracle.branch.past:
-                found = content_of(await self.checks.read_stored(name, key))
-                assert found in {then.content, before[key]}, f"the rollback has given {found} to {key}, which had {then}"
-
-    async def change_right(self) -> None:
-        name, kind, branch = self._writer(), self.random.choice(["unit:", "role:"]), self.oracle.branch
-        host, present = self.site[name], [key for key in branch.current if key.startswith(kind) and branch.live(key)]
-        owner, key = self._definition().owner if kind == "unit:" else "roles", present[0] if present else self._token(kind + "r")
-        unit = f"{key.removeprefix(kind)}.service"
-        if kind == "role:":
-            await self._attempt(host.roles.replace_members(ADMIN, ROLE, [] if present else [f"user:{unit}"], dry_run=False))
-            others = sorted({each.key for server in self.oracle.servers.values() for each in server.held} - {key})
-            self.oracle.doubtful += [(each, next(self._steps)) for each in others if each.startswith(kind)]
-        elif present:
-            gone = ["UnitCredentialNotFound" for who, _ in self.oracle.withdrawals if who == key]  # a repair deletes it again
-            await self._change(name, host.unit_credentials.delete_grant(ADMIN, "store", unit, "pw", dry_run=False), (), gone)
+    async def switch_grant(self) -> None:
+        name, before = self._writer(), newest(self.oracle.database.knows, GRANT)
+        grants, owner = self.site[name].unit_credentials, (await self._definition(name)).description
+        if before is not None and before.value:
+            gone = ["UnitCredentialNotFound"] * (not self.oracle.is_complete or before.owner != owner)
+            await self._change(
+                STORE, grants.delete_grant(ADMIN, "store", "app.service", "pw", dry_run=False), *gone, takes_away=True
+            )
         else:
-            grant = UnitCredential(unit, "pw", "store", "b", "password")
-            await self._change(name, host.unit_credentials.put_grant(ADMIN, grant, dry_run=False))
-        self._withdraw(name, present if kind == "role:" else present[:1])
-        self._record(name, *(self._state(each, None, owner) for each in (present if kind == "role:" else present[:1])))
-        self._record(name, *[self._state(key, (key,), owner)] * (not present))
+            await self._change(
+                STORE, grants.put_grant(ADMIN, UnitCredential("app.service", "pw", "store", "b", "password"), dry_run=False)
+            )
+        self._record(name, GRANT, None if before is not None and before.value else "yes", owner)
+
+    async def switch_member(self) -> None:
+        name, before = self._writer(), newest(self.oracle.database.knows, MEMBER)
+        removes = before is not None and before.value is not None
+        work = self.site[name].roles.replace_members(ADMIN, ROLE, [] if removes else ["user:r"], dry_run=False)
+        await self._change(ROLES, work, takes_away=removes and self.oracle.is_complete)
+        self._record(name, MEMBER, None if removes else "yes")
 
     async def rotate(self) -> None:
         m1 = self.site[self._writer("m1")]
-        if len([name for name in self.checks.connected() if self.checks.has_database(name)]) < len(self.oracle.servers):
+        if len([name for name in self._connected() if self._has_database(name)]) < len(self.oracle.servers):
             raise Impossible
         await self.site.rotate(m1)
         self._rotations_in_database = self._rotations = self._rotations + 1
-        await self._catch_up()
+        await self.settle()
         while (await m1.rotation.re_encrypt(ADMIN, None, 1000)).re_encrypted:
             pass
-        if self.random.random() < 0.5 and not self.oracle.branch.forged and await self.site.prune(m1):
+        if self.random.random() < 0.5 and await self.site.prune(m1):
             self.dumps.clear()  # they need a backup of the secret
+            self._saved_rows.clear()
 
     # Restores
 
     def _dump(self) -> Dump:
-        return Dump(self.site.snapshot(), self.oracle.branch, self._rotations_in_database)
+        return Dump(self.site.snapshot(), self.oracle.database, self._rotations_in_database)
 
     async def dump(self) -> None:
         self.dumps.append(self._dump())
+        for table, column, name in (("config", "name", "a"), ("config", "name", "b"), ("mapping", "principal", "user:m")):
+            rows = {each: self.site.sql(f"SELECT * FROM {each} WHERE {column} = ?", name) for each in (table, f"{table}_value")}  # noqa: S608
+            self._saved_rows.append((column, name, rows))
 
     async def put_back(self, dump: Dump | None = None) -> None:
         if dump is None and not self.dumps:
             raise Impossible
         dump = dump or self.random.choice(self.dumps[-1:] if self.random.random() < 0.7 else self.dumps)
         self.site.replace_database(dump.snapshot)
-        self._has_restored = True
-        self.oracle.branch, self._rotations_in_database = dump.branch, dump.rotations
+        self.oracle.database, self._rotations_in_database = dump.database, dump.rotations
+        self._kept.clear()
 
     async def lose_last_commit(self) -> None:
         """No copy has read it yet."""
         dump = self._dump()
-        await self.write("m1", "m2")
-        for server in self.oracle.servers.values():
-            if (state := self.oracle.states[-1]) in server.held:
-                server.held[state] = Holding(state.era, state.era)
+        await self.write()
         await self.put_back(dump)
 
     async def repair(self) -> None:
         await self._repair(
-            self.random.choice([None, None, "keep", "restore", "restore", "restore", "discard"]), self.random.randrange(60)
+            self.random.choice([None, "keep", "restore", "restore", "restore", "discard"]), self.random.randrange(150)
         )
 
-    async def _repair(self, choice: Any, interrupt_after: int = 99) -> None:
-        if "m1" not in self.checks.connected() or not self.checks.has_database("m1"):
+    async def _repair(self, choice: Any, interrupt_after: int = 999) -> None:
+        if "m1" not in self._connected() or not self._has_database("m1"):
             raise Impossible
         m1, oracle = self.site["m1"], self.oracle
-        if choice == "restore" and interrupt_after < 30:
-            await self._interrupt(m1, lambda: m1.repair.repair(ADMIN, dry_run=False, newer_rows="restore"), interrupt_after)
-        result = await m1.repair.repair(ADMIN, dry_run=False, **({"newer_rows": choice} if choice else {}))
+        await self._interrupt(m1.repair.repair(ADMIN, dry_run=False, newer_rows=choice), interrupt_after)
+        result = await m1.repair.repair(ADMIN, dry_run=False, newer_rows=choice)
         self._rotations_in_database = self._rotations
-        if choice == "restore":
-            await self.site.catch_up()
-            await self.checks.adopt_write_back(lambda: next(self._steps))
-            before = self.checks.read_all_data()
-            await m1.repair.repair(ADMIN, dry_run=False, newer_rows="restore")
-            assert self.checks.read_all_data() == before, "a second repair has changed the data"
-        elif choice is None and (result.newer.rows or result.newer.skipped or result.newer.deleted):
+        if choice is None:
             return
-        is_whole = len([name for name in self.checks.connected() if self.checks.has_database(name)]) == len(oracle.servers)
-        self._has_restored &= not (is_whole and (choice == "discard" or (choice == "restore" and not result.newer.skipped)))
-        oracle.decide(choice)
-        oracle.restored_era = oracle.era if choice == "restore" and not self._has_restored else oracle.restored_era
-        oracle.servers["m1"].era = oracle.era
+        forks = {
+            key
+            for key in CONFIGS
+            if any(each.startswith(f"configuration store/{key[-1]}: a part") for each in result.newer.skipped)
+        }
+        if forks:
+            assert oracle.is_forged or oracle.database.undecided
+            await m1.repair.repair(ADMIN, dry_run=False, newer_rows="keep")
+        await self.site.catch_up()
+        assert not m1.node.rights.holds, f"{choice} has left the hold {m1.node.rights.holds}: {result.newer}"
+        await self._adopt_decision(choice, forks)
 
-    async def _interrupt(self, host: Host, work: Callable[[], Awaitable[object]], after: int) -> None:
-        uses = itertools.count()
+    async def _interrupt(self, work: Any, after: int) -> None:
+        database, uses = self.site["m1"].database, itertools.count()
 
         def fail() -> None:
             if next(uses) >= after:
                 raise DatabaseUnavailable("the test has interrupted this")
 
-        host.database.hold = fail
+        if after > 75:
+            work.close()
+            return
+        database.hold = fail
         try:
-            await work()
-        except SsodError:
-            pass
+            await outcome(work)
         finally:
-            host.database.hold = lambda: None
+            database.hold = lambda: None
         await self.site.catch_up()
+
+    async def _adopt_decision(self, choice: str, forks: set[str]) -> None:
+        """Check what the database has after a decision, and go on from that."""
+        oracle = self.oracle
+        keys = [key for key in KEYS if any(each.key == key for each in oracle.database.undecided) or key in self._ever_kept]
+        keys = list(KEYS) if oracle.is_forged else keys
+        owner = getattr(self.site["m1"].policy.cached_application("store"), "description", "")
+        found = {key: await self._read_stored(key) for key in keys}
+        for key in keys:
+            self._check_decision(key, found[key], "keep" if key in forks else choice, owner)
+        for key in keys:
+            lost, stored = newest(oracle.database.undecided, key), oracle.stored(key)
+            if lost is None and found[key] == (stored and stored.value) and not oracle.is_forged:
+                continue
+            fact = oracle.record("m1", key, found[key], owner if key.startswith(STORE) else "")
+            self._ever_kept |= {key} if key in (*CONFIGS, *MAPPINGS) else set()
+            if choice == "keep" and lost is not None and lost == newest(oracle.database.knows - {fact}, key):
+                self._kept[key] = lost, fact
+        self._kept = self._kept if choice == "keep" else {}
+        oracle.settle()
+
+    async def _read_stored(self, key: str) -> str | None:
+        """A disabled application gives no value, but still has it."""
+        m1 = self.site["m1"]
+        with suppress(SsodError):
+            if key in CONFIGS:
+                values = {
+                    field: each.decode()
+                    for (field, _), each in m1.config_repository.get_config("store", key[-1]).plaintexts.items()
+                }
+                return f"{values['password']} {values['host']}"
+        return None if key in CONFIGS else await self._read("m1", key)
+
+    def _check_decision(self, key: str, found: str | None, choice: str, owner: str) -> None:
+        oracle, where = self.oracle, f"after {choice}, {key} is {found}"
+        last, stored = newest(oracle.servers["m1"].knows, key), oracle.stored(key)
+        assert oracle.destroyed.get(found or "") not in oracle.servers["m1"].knows or not oracle.is_complete, (
+            f"{where}, which was destroyed"
+        )
+        if key not in CONFIGS:
+            allowed = {None, DISABLED, *oracle.may_serve("m1", key)}
+            assert last is None or not last.takes_away or found in allowed, f"{where}, although it was taken away"
+            assert choice == "restore" or oracle.is_forged or found in {None, DISABLED, stored and stored.value}, where
+        if (
+            last is None
+            or last.owner != (owner if key.startswith(STORE) else "")
+            or not last.value
+            or last.value in oracle.destroyed
+        ):
+            return
+        is_lost = last in oracle.database.undecided and last in oracle.database.rows and key not in self._ever_kept
+        if choice == "restore" and is_lost and not oracle.is_forged and (key in CONFIGS or oracle.is_complete):
+            has_taken_away = any(each.key == key and each.takes_away for each in oracle.database.undecided) or self._is_mixed()
+            assert found == last.value or (key not in CONFIGS and (has_taken_away or self._ever_kept)), (
+                f"{where}, instead of {last}"
+            )
+        if (
+            choice == "restore"
+            and oracle.is_forged
+            and key in CONFIGS
+            and last in oracle.servers["m1"].rows
+            and key not in self._ever_kept
+        ):
+            assert found in oracle.may_serve("m1", key) or self._is_mixed(), f"{where}: an attack has erased {last}"
+        if choice == "restore" and key in CONFIGS and key in self._kept and not oracle.is_forged and self._kept[key][1] == last:
+            kept = self._kept[key][0]
+            is_whole = kept.value and kept in oracle.database.rows and kept.owner == owner and kept.value not in oracle.destroyed
+            assert not is_whole or found == kept.value, f"{where}, instead of the kept {kept}"
+        if choice != "restore" and key in CONFIGS and not oracle.is_forged and stored and stored.value not in oracle.destroyed:
+            assert found == stored.value, f"{where}, instead of the database's {stored}"
+
+    # Attacks
+
+    async def edit_column(self) -> None:
+        self.oracle.is_forged = True
+        if self.random.random() < 0.2:
+            self.site.sql(f"DELETE FROM {self.random.choice(['lost_change', 'latest_change', 'writer'])}")  # noqa: S608
+        else:
+            self.site.sql(f"UPDATE OR IGNORE {self.random.choice(FORGED_COLUMNS)}")
+        await self.lose_notifications()
+
+    async def put_back_row(self) -> None:
+        if not self._saved_rows:
+            raise Impossible
+        self.oracle.is_forged, (column, name, tables) = True, self.random.choice(self._saved_rows)
+        for table, rows in tables.items():
+            self.site.sql(f"DELETE FROM {table} WHERE {column} = ?", name)  # noqa: S608
+            for row in rows:
+                self.site.sql(f"INSERT INTO {table} VALUES ({', '.join('?' * len(row))})", *row)  # noqa: S608
+        await self.lose_notifications()
 
     # Faults
 
-    async def edit_row(self) -> None:
-        key = self._live(*NAMES).key
-        self.site.sql("UPDATE config SET signature = (SELECT signature FROM environment) WHERE name = ?", key)
-        self.oracle.branch, self.checks.has_forged = replace(self.oracle.branch, forged=self.oracle.branch.forged | {key}), True
-        await self.lose_notifications()
-
-    async def first_read(self) -> None:
-        self.checks.asked_of_plain_server.add(self.random.choice([*NAMES, PENDING]))
-
     async def restart(self, name: str = "") -> None:
-        name = name or self.random.choice(sorted(self.oracle.servers))
-        await self.site.start(name)
-        if self.checks.is_clock_wrong:
-            self.oracle.servers[name].has_valid_copy = False
+        await self.site.start(name or self.random.choice(sorted(self.oracle.servers)))
 
     async def stop(self) -> None:
         self.site.stop(self.random.choice(sorted(self.oracle.servers)))
+
+    async def swap_servers(self) -> None:
+        """The master misses some changes, and is then the only server that runs."""
+        if "m1" not in self.site.running or not self._has_database("m1"):
+            raise Impossible
+        await self.heal()
+        if (before := self._live(*MAPPINGS)).value == DISABLED:
+            raise Impossible
+        await self.dump()
+        self.site.cut_off("m1")
+        self.site.world.network.isolated.add("m1")
+        await self._change(PEOPLE, self._put_mapping("s1", before.key, disabled_by_administrator=True), takes_away=True)
+        self._record("s1", before.key, DISABLED, base=before)
+        await self.settle()
+        self.site.stop("m2")
+        self.site.stop("s1")
+        await self.put_back()
+        self.site.world.network.isolated.clear()
+        await self.site.bring_database_back()
 
     async def cut_off(self) -> None:
         self.site.cut_off(self.random.choice(["m1", "m2", "m2", "s1", "s1"]))
@@ -572,34 +572,23 @@ class Model:
     async def isolate(self) -> None:
         self.site.world.network.isolated.add(self.random.choice(["m2", "s1"]))
 
-    async def lose_database(self) -> None:
-        await self.site.lose_database()
+    async def cut_power(self) -> None:
+        await self.site.cut_power("m1", "m2", "s1")
 
     async def heal(self) -> None:
         self.site.world.network.isolated.clear()
         for name in sorted(self.oracle.servers.keys() - self.site.running.keys()):
             await self.restart(name)
         await self.site.bring_database_back()
+        await self.settle()
 
     async def lose_copy(self) -> None:
         name = self.random.choice(sorted(self.oracle.servers))
         self.site.stop(name)
         for path in (self.site.world.root / f"{name}.state").iterdir():
             path.unlink()
-        self.oracle.lose_copy(name)
+        self.oracle.servers[name] = Holder()
         await self.restart(name)
 
     async def lose_notifications(self) -> None:
         self.site.reconnect()
-
-    async def expire(self) -> None:
-        self._expiries += 1
-        if self._expiries > 3:  # the servers' clock must stay behind that of the database, which is real
-            raise Impossible
-        self.site.world.clock.seconds += 31 * DAY
-        for server in self.oracle.servers.values():
-            server.has_valid_copy = False
-
-    async def set_clock_back(self) -> None:
-        self.site.world.clock.start_time -= timedelta(hours=2)
-        self.checks.is_clock_wrong = True

@@ -44,6 +44,7 @@ from ssod.core.ha.events import LogMessage
 from ssod.core.ha.lease import DaemonInstance
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant, ServerHaState
+from ssod.core.row_states import Counts
 from ssod.daemon.wiring import Services
 from ssod.db.database import Database
 from ssod.db.environment import EnvironmentRepository
@@ -60,7 +61,7 @@ from ssod.node.settings import NodeSettings
 from ssod.node.ssod_certificates import SsodCertificates
 from ssod.node.state import Node
 from ssod.rotation.batch import BatchReEncryptor
-from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedStates
+from ssod.schemas.local_copy import ComparedCopy, CopiedChanges
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.seal.keys import SEALING_KEY_CREDENTIAL, InMemorySealingKey
@@ -286,14 +287,11 @@ class PeerLink:
         except SsodError as error:
             raise PeerFailed(error.detail) from None
 
-    async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys:
-        return await self._network.reach(self._name, server).copy_offers.list_keys(table, after)
+    async def compare_copy(self, server: ServerRecord, timeout: float) -> ComparedCopy:
+        return ComparedCopy(is_complete=await self._network.reach(self._name, server).copy_follower.compare_everything(LIMIT))
 
-    async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates:
-        return await self._network.reach(self._name, server).copy_offers.read_states(table, keys)
-
-    async def read_copied_authors(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedAuthors:
-        return await self._network.reach(self._name, server).copy_offers.read_authors(table, keys)
+    async def list_copied_changes(self, server: ServerRecord, counts: Counts, after: bytes | None, timeout: float) -> CopiedChanges:
+        return await self._network.reach(self._name, server).peer_changes.list_changes(counts, after)
 
     async def keep_in_copy(
         self, server: ServerRecord, key: tuple[str, str], version: int, updated_at: int, timeout: float
@@ -357,7 +355,7 @@ class Host(Services):
         self.feed = ChangeFeed(lambda: name)
         directory, self.copy_executor = world.root / f"{name}.state", BlockingExecutor(1)
         directory.mkdir(exist_ok=True)
-        self.copy = LocalCopy(self.node, directory, world.offline_max_age, self.copy_executor, self.warnings.append, has_file=True)
+        self.copy = LocalCopy(self.node, directory, world.offline_max_age, self.copy_executor, self.warnings.append, is_remote=True)
         self.policy.use_copy(self.copy)
         self.context = ServiceContext(
             node=self.node,

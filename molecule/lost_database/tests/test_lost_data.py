@@ -73,9 +73,9 @@ def test_older_snapshot_needs_a_variable_and_gets_a_later_rotation(env: Environm
     assert passwords(env) == {"before the rotation"}
     assert {env.server(host)["key_id"] for host in env.servers} == {key_id}
     assert "to decide, run `ssoctl database repair --newer-rows restore` on the master, or `discard`" in run.text
-    assert "NOT KNOWN: the database was restored" in env.run_playbook("exposure", "-e", "sso_principal=user:root").text
-    env.ssh(MASTER, "ssoctl database repair --newer-rows discard")
-    wait_for(lambda: env.host(MASTER).run("ssoctl check-health").rc == 0, "the newer value is no longer reported")
+    wait_for(lambda: env.host(MASTER).run("ssoctl check-health").rc == 0, "nothing is held")
+    env.ssh(MASTER, "ssoctl database repair --newer-rows restore")
+    wait_for(lambda: passwords(env) == {"after the rotation"}, "the kept value is back")
 
 
 def test_snapshot_without_the_vanished_values_is_not_taken_silently(env: Environment) -> None:

@@ -26,11 +26,20 @@ def route(request: pytest.FixtureRequest, patroni: Patroni, probes: Probes) -> s
     return str(request.param)
 
 
+def write_or_decide(env: Environment, host: str) -> bool:
+    """The probes write all the time. So an asynchronous failover may lose a write, and then the application is held."""
+    path = f"/v1/applications/{APPLICATION}/config/at-{time.time_ns()}"
+    status, answer = env.request(host, "PUT", path, {"properties": {"password": host}})
+    if status != 200 and env.status(host)["held"] and env.server(env.master())["can_encrypt"]:
+        assert answer["type"].endswith((":database-rolled-back", ":database-unavailable", ":master-lost")), answer
+        env.ssh(env.master(), "ssoctl database repair --newer-rows restore")
+    return status == 200
+
+
 def wait_for_writes(env: Environment) -> None:
     """A server may still encrypt although it has not found the new primary. So wait until each one has written to it."""
     for host in env.servers:
-        path, body = f"/v1/applications/{APPLICATION}/config/at-{time.time_ns()}", {"properties": {"password": host}}
-        wait_for(lambda host=host, path=path, body=body: env.request(host, "PUT", path, body)[0] == 200, f"{host} writes")
+        wait_for(lambda host=host: write_or_decide(env, host), f"{host} writes")
 
 
 def judge(name: str, env: Environment, recording: Recording, report: Report, since: float) -> Requests:
@@ -78,14 +87,15 @@ def test_lost_value_is_served_until_somebody_decides(_run: int, route: str, env:
     patroni.stop_replication()
     env.api("s1", "PUT", CONFIG, {"properties": {"password": "lost"}})
     wait_for(lambda: read_everywhere(env) == {"lost"}, "all servers have the value")
-    judge(f"lost_values_{route}", env, recording, report, patroni.cut_power())
-    assert read_everywhere(env) == {"lost"}
-    assert "a local copy has a newer configuration" in env.ssh(env.master(), "ssoctl database repair")
+    promoted = patroni.cut_power()
+    wait_for(lambda: all(env.status(host)["held"] == [APPLICATION] and env.server(host)["can_encrypt"] for host in env.servers), "all servers hold it")
+    assert env.request("s1", "PUT", CONFIG, {"properties": {"password": "new"}})[1]["type"].endswith(":database-rolled-back")
+    assert f"the newer configuration {APPLICATION}/lost" in env.ssh(env.master(), "ssoctl database repair")
     assert read_everywhere(env) == {"lost"}
     choice, password = ("restore", "lost") if route == "direct" else ("discard", "old")
     env.ssh(env.master(), f"ssoctl database repair --newer-rows {choice}")
     wait_for(lambda: read_everywhere(env) == {password}, "all servers follow the decision")
-    env.wait_until_healthy()
+    judge(f"lost_values_{route}", env, recording, report, promoted)
     patroni.restore()
 
 
@@ -137,6 +147,7 @@ def test_lost_rotation_stops_encryption_until_the_repair(_run: int, route: str, 
         assert env.status(host)["rollback"]["lost"] == [f"the rotation to secret {key_id}"]
     began = time.time()
     with runbook("rolled-back", env, report) as book:
+        book.run(master)
         book.run(master)
     judge(f"lost_rotation_{route}", env, recording, report, began)
     assert {env.server(host)["key_id"] for host in env.servers} == {key_id}

@@ -93,8 +93,9 @@ def test_runbook_repairs_the_database(env: Environment, probes: Probes, current_
     assert "the database would be repaired" in env.run_playbook("promote_master", "--check", "-e", f"sso_new_master={current_state.master}").output
     with runbook("rolled-back", env, report) as book:
         book.run(current_state.master)
-    assert "next: run backup_secret.yml" in book.output
+        book.run(current_state.master)
     probes.wait_for_encryption()
-    env.run_playbook("rotate_secret")  # the restored values have the old secret, so this only completes the rotation, with its backup
+    assert env.api(current_state.master, "GET", "/v1/secret/rotation")["left"] == 0
+    assert env.api(current_state.master, "GET", "/v1/secret")["backup"]["key_id"] == current_state.key_id
     assert [(env.server(host)["key_id"], env.status(host)["rollback"]) for host in env.servers] == [(current_state.key_id, None)] * len(env.servers)
     assert env.master_and_standby()[0] == current_state.master

@@ -169,18 +169,22 @@ def test_dump_from_before_both_rotations_can_be_restored(env: Environment, initi
     env.wait_until_healthy()
     assert rotation(env)["current_key_id"] == env.server("s1")["key_id"] == initial.later_key_ids[-1]
     assert passwords(env) == {"from after"}
-    env.ssh("m2", "ssoctl database repair --newer-rows discard")
-    wait_for(lambda: passwords(env) == {"from before"}, "all servers have heard of the decision")
-    assert sum(rotation(env)["values"].values()) == initial.values
+    assert "NOT KNOWN: the database was restored" in env.run_playbook("exposure", "-e", "sso_principal=user:root").text
 
 
 def test_prune_keeps_the_secret_that_the_restored_values_need(env: Environment, initial: InitialState) -> None:
-    wait_for_local_copies(env)  # a prune keeps all secrets while a copy has the discarded rows
+    wait_for_local_copies(env)
     printed = env.host("m2").check_output("ssoctl secret prune --days 0 --keep 0 --yes")
     expected_key_ids = sorted([initial.key_id, initial.later_key_ids[-1]])
     assert env.server("m2")["held_key_ids"] == expected_key_ids, printed
     wait_for(lambda: all(env.server(host)["held_key_ids"] == expected_key_ids for host in env.servers), "no server holds the others any more")
-    assert passwords(env) == {"from before"}
+    assert passwords(env) == {"from after"}
+
+
+def test_repair_ends_the_hold_and_finishes_the_re_encryption(env: Environment, initial: InitialState) -> None:
+    env.ssh("m2", "ssoctl database repair --newer-rows discard")
+    wait_for(lambda: passwords(env) == {"from before"}, "all servers have heard of the decision")
+    assert (rotation(env)["left"], sum(rotation(env)["values"].values())) == (0, initial.values)
 
 
 def test_no_decrypt_failed(initial: InitialState, report: Report) -> None:

@@ -9,6 +9,7 @@ from support.waiting import wait_for
 
 pytestmark = [pytest.mark.incremental, pytest.mark.usefixtures("_start_from_the_previous_release")]
 APPLICATION = "/v1/applications/shared"
+RESTORED, DUMP = f"{APPLICATION}/config/restored", "/var/tmp/sso.dump"
 BOTH_WAYS = pytest.mark.parametrize(("writer", "reader"), [("m1", "s1"), ("s1", "m1")])
 
 
@@ -30,10 +31,27 @@ def test_release_before_the_previous_one_is_refused(env: Environment, options: t
     assert run.changed == 0
 
 
-def test_old_server_follows_the_upgraded_master(env: Environment, previous: Release) -> None:
+def test_previous_release_reports_a_restore(env: Environment) -> None:
     env.api("m1", "PUT", APPLICATION, {"enabled": True, "users": ["user:root"], "fields": [{"name": "password", "masked": True}]})
+    env.api("m1", "PUT", RESTORED, {"properties": {"password": "of the dump"}})
+    env.ssh("m1", f"runuser -u postgres -- pg_dump --format=custom --file={DUMP} sso")
+    env.api("m1", "PUT", RESTORED, {"properties": {"password": "lost"}})
+    env.api("m1", "PUT", f"{RESTORED}-later", {"properties": {"password": "lost too"}})
+    wait_for(lambda: all(env.status(host)["local_copy"]["configurations"] == 2 for host in ("m1", "m2")), "the copies have the values")
+    env.sql("m1", "ALTER ROLE ssod NOLOGIN; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'ssod'")
+    env.ssh("m1", f"runuser -u postgres -- pg_restore --clean --if-exists --single-transaction --dbname=sso {DUMP} && rm {DUMP}")
+    env.sql("m1", "ALTER ROLE ssod LOGIN")
+    wait_for(lambda: all(env.status(host)["local_copy"]["newer_rows"] == 2 for host in ("m1", "m2")), "the standbys have noticed it")
+    assert "DATABASE HAS LOST" in env.ssh("m1", "ssoctl status")
+
+
+def test_upgrade_works_before_the_decision_and_keeps_the_lost_values(env: Environment, previous: Release) -> None:
     env.run_playbook("site", "--limit", "m1,m2")
     assert env.server("s1")["version"] == previous.version != env.server("m1")["version"]
+    wait_for(lambda: all(env.status(host)["held"] == ["shared"] for host in ("m1", "m2")), "the application is held")
+    assert password(env, "m2", RESTORED) == "lost"
+    env.ssh(env.master(), "ssoctl database repair --newer-rows restore")
+    wait_for(lambda: [password(env, "s1", each) for each in (RESTORED, f"{RESTORED}-later")] == ["lost", "lost too"], "the old server has them")
     env.wait_until_healthy()
 
 

@@ -87,13 +87,6 @@ def removal_errors(host: str, groups: Groups, looks: ServerInfos, rotate: t.Any 
             f"{host} is a member of the cluster, which others manage and which may make it the master at any moment: ask them to take it off"
             " the cluster, then move it from group sso_cluster to sso_servers"
         )
-    # ssod refuses this too, but only after the member has left its cluster.
-    copies = [each.get("local_copy") or {} for each in looks.values()]
-    if steps and "server" in looks.get(host, {}) and any(each.get("newer_rows") or each.get("awaits_decision") for each in copies):
-        errors.append(
-            f"local copies have configurations or rights that the database has lost, and {host} may have the only copy: decide about them"
-            " first (docs/runbooks/rolled-back.md)"
-        )
     if looks.get(host, {}).get("unreachable") and not is_gone:
         errors.append(
             f"{host} does not answer, and would not be wiped: bring it back, or, if it is lost for good, run this with"

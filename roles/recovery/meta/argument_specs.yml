@@ -118,8 +118,8 @@ argument_specs:
       sso_recover_secret: *secret
       sso_newer_rows:
         description:
-          - What to do with the configurations and rights that the servers' local copies have and the restored data lacks. V(auto) restores
-            them, unless you name a snapshot or a dump. It then keeps them until you decide.
+          - What to do with the values and rights that the servers' local copies have and the restored data lacks. V(auto) restores
+            them, unless you name a snapshot or a dump. It then chooses V(keep), after which a repair can bring back the values, but no rights.
         type: str
         choices: [auto, restore, keep, discard]
         default: auto

@@ -180,7 +180,7 @@ argument_specs:
       sso_offline_max_age:
         description:
           - How long a server with PostgreSQL serves from its local copy after its last contact with the database, such as C(12h). With V(0),
-            it keeps no copy, and standbys lend no keyring to plain servers.
+            its copy has no values, and standbys lend no keyring to plain servers.
         type: str
         default: 30d
       sso_refresh_interval:

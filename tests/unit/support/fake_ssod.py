@@ -200,6 +200,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "standbys": None,
             "takeovers": None,
             "rollback": None,
+            "held": [],
             "snapshots": None,
             "local_copy": None,
             "forgotten_changes": {"count": 0, "values": []},

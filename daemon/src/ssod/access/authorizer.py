@@ -10,7 +10,7 @@ from typing import Final, Literal
 
 from ssod.access.policy_cache import PolicyCache
 from ssod.common.ports import AuditRecorder, Call
-from ssod.core.access import ROLES_BY_RIGHT, Caller, Role, effective_roles, require_right
+from ssod.core.access import RIGHTS_STOPPED_BY_HOLD, ROLES_BY_RIGHT, Caller, Role, effective_roles, require_right
 from ssod.core.durations import format_timestamp
 from ssod.db.records import Application
 from ssod.errors import ApplicationDisabled, AuditUnavailable, DatabaseUnavailable, SsoDisabled
@@ -58,6 +58,7 @@ class Authorizer:
         application: Application | None = None,
         *,
         audit: tuple[str, str] | tuple[str, str, str] | Literal["later", "never"],
+        may_be_held: bool = False,
     ) -> Permit:
         """Check that the caller has the right, in the application or else in the whole environment, and audit the request.
 
@@ -65,12 +66,18 @@ class Authorizer:
         through the permit, because only it can tell whether anything happens, and with which key. "never" is for requests that
         neither change anything nor disclose a value.
 
-        Raises Forbidden, which the API audits (common/denial_log.py). Also raises DatabaseUnavailable and AuditUnavailable.
+        An application whose changes the database has lost is held. With `may_be_held`, the caller checks that itself, because it
+        may only take access away.
+
+        Raises Forbidden, which the API audits (common/denial_log.py). Also raises DatabaseRolledBack, DatabaseUnavailable and
+        AuditUnavailable.
         """
         if right is not NO_ROLE_REQUIRED:
             roles = self._caller_roles(call.caller, application)
             if roles.isdisjoint(ROLES_BY_RIGHT[right]):
                 self._refuse(right, call.caller, f"application {application.name}" if application else "")
+        if right in RIGHTS_STOPPED_BY_HOLD and audit != "never" and not may_be_held:
+            self._policy.rights.require_not_held(application.name if application else None)
         permit = Permit(self._audit, call)
         if isinstance(audit, tuple):
             permit.audit(*audit)

@@ -8,16 +8,17 @@ from collections.abc import Callable, Collection, Coroutine
 from contextlib import suppress
 from datetime import datetime
 
-from ssod.access.repository import AccessRepository
+from ssod.access.repository import AccessRepository, read_copied_policy
 from ssod.access.revocation_list import RevocationList
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import CopyReader, NotInCopy
 from ssod.core.access import RoleGrants
+from ssod.core.lost_rows import held_error
 from ssod.core.names import VALID_NAME_PATTERN
-from ssod.core.newest import newer_row_error
-from ssod.core.rights import RowId, Signature, Withdrawals, judge_age
+from ssod.core.rights import Signature, Withdrawals, judge_age
 from ssod.db.applications import application_from_verdict, application_to_row
 from ssod.db.records import AccessPolicy, Application
+from ssod.db.signing.state import RightsState
 from ssod.db.signing.tables import APPLICATIONS
 from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Unavailable
 
@@ -63,6 +64,10 @@ class PolicyCache:
         self._has_stored_policy = False
         self._learn_withdrawals: Callable[[], Coroutine[None, None, None]] | None = None
         self._learning: asyncio.Task[None] | None = None
+
+    @property
+    def rights(self) -> RightsState:
+        return self._repository.rights
 
     def delay_first_load(self, learn_withdrawals: Callable[[], Coroutine[None, None, None]]) -> None:
         """Run this function when the database has answered. No right of the database counts until it has succeeded."""
@@ -120,7 +125,7 @@ class PolicyCache:
         while True:
             withdrawals = rights.withdrawals
             try:
-                policy, _unused = await self._copy.read((), lambda copy: AccessRepository(copy).read_policy())
+                policy = await self._copy.read_rights(read_copied_policy)
             except (NotInCopy, Unavailable):
                 self.forget_copied()
                 return False
@@ -146,6 +151,7 @@ class PolicyCache:
         self.unchecked_grants = RoleGrants.from_members(policy.unchecked_members)
         self.grants = self.configured_grants | self.stored_grants
         self.disabled_at = policy.disabled_at
+        self.rights.set_holds(policy.holds)
         self.revocation_list.set_stored_revocations(policy.revoked)
 
     async def reload_after_change(self, names: Collection[str]) -> None:
@@ -224,12 +230,12 @@ class PolicyCache:
         return None if cached is None or cached.is_lost else cached
 
     async def load_application(self, name: str) -> Application:
-        """Like `load_served_application`, for work on its rows in the database. Raises RowNotTrusted if the database has lost the
-        application, because the rows with its name may then belong to another one.
+        """Like `load_served_application`, for work on its rows in the database. Raises DatabaseRolledBack if the database has lost
+        the application, because the rows with its name may then belong to another one.
         """
         application = await self.load_served_application(name)
         if application.is_lost:
-            raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
+            raise held_error([name])
         return application
 
     async def load_served_application(self, name: str) -> Application:

@@ -10,6 +10,7 @@ from ssod.access.repository import AccessRepository
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import Call
 from ssod.core.access import ENVIRONMENT_ROLES, Caller, Role, RoleGrants, check_principal, effective_roles, reject_joined_principals
+from ssod.core.lost_rows import ROLES
 from ssod.errors import RoleNotFound, WouldLockOutCaller
 from ssod.schemas import access as schemas
 
@@ -49,7 +50,7 @@ class RoleService:
         """Replace the members of a role, also those that a restored database has lost, except `keep_lost`. Raises InvalidValue,
         RoleNotFound, and WouldLockOutCaller if the caller would lose the right to undo the change.
         """
-        permit = self._authorizer.authorize(call, "manage roles", audit="later")
+        permit = self._authorizer.authorize(call, "manage roles", audit="later", may_be_held=True)
         if role not in ENVIRONMENT_ROLES:
             raise RoleNotFound(f"there is no role {role!r}", next_step=f"name one of {', '.join(ENVIRONMENT_ROLES)}")
         desired = frozenset(map(check_principal, principals))
@@ -60,6 +61,8 @@ class RoleService:
         rights = self._repository.rights
         has_rejected_rows = any(row.table == "role_member" and row.key[0] == role for row in rights.problems)
         withdrawn = (await self._read_lost_members(stored))[role] - desired - set(keep_lost)
+        if not desired <= before or not (before - desired or withdrawn):
+            rights.require_not_held(ROLES)
         if (desired != before or has_rejected_rows or withdrawn) and not dry_run:
             permit.audit("manage roles", role)
             before = await self._executor(self._repository.replace_role_members, role, desired, keep_lost)
@@ -75,9 +78,7 @@ class RoleService:
         return self._policy.stored_grants.members_by_role()
 
     async def _read_lost_members(self, stored: dict[str, frozenset[str]]) -> dict[str, set[str]]:
-        rights = self._repository.rights
-        may_have_some = rights.lost_rows.is_likely or bool(rights.decisions.list_lost_rights())
-        rows = await self._executor(self._repository.list_lost_members) if may_have_some else []
+        rows = await self._executor(self._repository.list_lost_members) if self._repository.rights.has_lost_changes else []
         return {role: {row.key[1] for row in rows if row.key[0] == role} - stored[role] for role in ENVIRONMENT_ROLES}
 
     def _configured_members(self, role: str) -> list[str]:

@@ -28,7 +28,7 @@ from ssod.core.alerts.kinds import (
 from ssod.core.ha.health_messages import days_until_expiry
 from ssod.core.ha.state import MASTER_LEASE_SECONDS, Mastership
 from ssod.core.ha.takeover import summarize_takeovers
-from ssod.core.newest import HINT_DECIDE
+from ssod.core.lost_rows import describe_held
 from ssod.errors import DatabaseUnavailable
 from ssod.node.state import Node
 
@@ -133,7 +133,6 @@ class AlertService:
     def _collect_local_state(self) -> LocalAlertFacts:
         node, known = self._node, self._node.view.last_known
         expires = node.certificate.expires_at
-        lost_rows = f"the database has lost configurations: {HINT_DECIDE}" if node.rights.decisions.has_undecided_loss() else None
         return LocalAlertFacts(
             node.state.server,
             node.state.server in self._node.view.enrolled and node.health.server_removed_message is None,
@@ -144,7 +143,7 @@ class AlertService:
             node.health.is_audit_down,
             node.certificate.expiring_ca,
             summarize_takeovers(node.takeover.state),
-            node.view.lost_changes.describe(node.keyring) or lost_rows,
+            node.view.lost_changes.describe(node.keyring) or describe_held(node.rights.holds),
             self._snapshots(),
             renewal_problem=node.certificate.renewal_problem,
         )

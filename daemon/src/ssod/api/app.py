@@ -27,7 +27,6 @@ from ssod.core.access import Caller
 from ssod.core.limits import MAX_BODY_BYTES_WITHOUT_ROLE
 from ssod.errors import (
     CertificateRevoked,
-    ConfigNotFound,
     Forbidden,
     MalformedRequest,
     MethodNotAllowed,
@@ -243,8 +242,7 @@ class App:
             if isinstance(error, Forbidden):
                 self._denials.record(Call(self._caller_for_audit(peer), tracking_id), error, f"{method} {path}")
             response = self.error_response(error, tracking_id)
-            is_doubtful = isinstance(error, ConfigNotFound) and error.is_provisional
-            if is_doubtful or (isinstance(error, Forbidden | NotFound | Refused) and self._is_database_lost()):
+            if isinstance(error, Forbidden | NotFound | Refused) and self._is_database_lost():
                 return msgspec.structs.replace(response, headers=(*response.headers, PROVISIONAL_HEADER))
             return response
         # An unexpected exception is a bug in ssod. The caller gets only an id. With this id, an administrator finds the details in

@@ -8,8 +8,8 @@ import msgspec
 from ssod.core import limits
 from ssod.core.generation import GenerationRule
 from ssod.core.history import HistoryDays, HistoryVersions
-from ssod.core.newest import NewerRowsChoice
 from ssod.core.validation_messages import PORT_PATTERN
+from ssod.core.write_back import NewerRowsChoice
 from ssod.schemas.applications import ApplicationType, FieldSpec, TicketTimeout
 from ssod.schemas.base import Bytes, Name, Principal
 from ssod.schemas.secret import ValuePlace
@@ -340,14 +340,11 @@ class LedgerBody(RequestBody):
     call_back: bool
 
 
-class CopiedKeysBody(RequestBody):
-    table: str
-    after: list[str] | None = None
+class CopiedChangesBody(RequestBody):
+    """`counts` has the last known transaction of each writer. `after` is the `last` of the answer before."""
 
-
-class CopiedRowsBody(RequestBody):
-    table: str
-    keys: Annotated[list[list[str]], msgspec.Meta(max_length=MAX_ITEMS_PER_BATCH)]
+    counts: dict[str, Annotated[int, msgspec.Meta(ge=0)]]
+    after: Bytes | None = None
 
 
 class KeepInCopyBody(RequestBody):

@@ -67,7 +67,14 @@ _ERRORS_OF_EVERY_ROUTE: Final[ErrorClasses] = (
     UnknownCaller,
     CertificateRevoked,
 )
-_AUTHORIZATION_ERRORS: Final[ErrorClasses] = (Forbidden, DatabaseUnavailable, AuditUnavailable, NoKeyring, RowNotTrusted)
+_AUTHORIZATION_ERRORS: Final[ErrorClasses] = (
+    Forbidden,
+    DatabaseUnavailable,
+    DatabaseRolledBack,
+    AuditUnavailable,
+    NoKeyring,
+    RowNotTrusted,
+)
 _OPENBAO_ERRORS: Final[ErrorClasses] = (OpenBaoFeatureNotSupported, Forbidden, WrongHostHeader)
 _PEER_ROUTE_ERRORS: Final[ErrorClasses] = (NotEnrolled, DatabaseUnavailable)
 

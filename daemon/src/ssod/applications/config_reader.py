@@ -12,14 +12,14 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.access.authorizer import Permit
-from ssod.applications.config_repository import ConfigRepository, config_from_row, open_config_state
+from ssod.applications.config_repository import ConfigRepository, config_from_row, open_copied_config, rank_config
 from ssod.common.cache import Cache, CacheLimits, Key
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import CiphertextPlace, cut_key_id
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
-from ssod.core.newest import RowState
 from ssod.core.rights import RowId
+from ssod.core.row_states import RowState
 from ssod.db.changes import Change
 from ssod.db.entry_writer import WrittenEntry
 from ssod.db.records import Application, ConfigRecord, ConfigSummary
@@ -144,7 +144,7 @@ class ConfigReader(ServiceBase):
 
     def find_cached(self, application: Application, name: str) -> ConfigRecord | None:
         """The stored configuration, if the cache has it for certain. The caller must authorise and audit its use."""
-        cached = None if self._may_have_lost_rows(application) else self._cache.get_fresh(_cache_key(application, name))
+        cached = self._cache.get_fresh(_cache_key(application, name))
         return cached.record if cached is not None and cached.lost_at is None else None
 
     def forget_older(self, application: Application, name: str, version: int) -> None:
@@ -158,17 +158,12 @@ class ConfigReader(ServiceBase):
         with self._cache.writing(_cache_key(application, name)) as keep:
             written = await write
             state = written.state
-            if state and state.row and state.identity == application.identity and not self._may_have_lost_rows(application):
+            if state and state.row and state.identity == application.identity:
                 record = config_from_row(state.row.columns, dict(state.row.values))
-                rank = self._node.rights.decisions.rank_value(state), state.stamp
+                rank = rank_config(record, state.stamp, self._node.rights.generation)
                 keep(_CachedConfig(record, {}, state, rank, is_written=True), written.transaction)
         self.forget_older(application, name, written.version)  # another server may have written the same values
         return written
-
-    def _may_have_lost_rows(self, application: Application) -> bool:
-        """Only the repository knows which row counts then."""
-        rights = self._node.rights
-        return rights.lost_rows.is_likely or bool(rights.decisions.find_loss(application.name))
 
     async def _read_through_cache(self, application: Application, name: str) -> _ReadConfig:
         self._node.require_not_removed()  # it must not even say that a value is unchanged
@@ -184,36 +179,24 @@ class ConfigReader(ServiceBase):
 
         async def load_copy() -> tuple[_CachedConfig, datetime]:
             nonlocal plaintexts
-            opened, as_of = await self._copy.read_state(row, application.identity, open_config_state)
+            opened, as_of = await self._copy.read([row], open_copied_config, application.identity)
             plaintexts = opened.plaintexts
             return _CachedConfig(opened.record, {}, opened.state, opened.rank), as_of
 
         key = _cache_key(application, name)
-        try:
-            cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
-        except ConfigNotFound as error:
-            error.is_provisional = self._may_be_outdated(row, None)
-            raise
-        if cached_at is not None and cached.state is not None and self._node.rights.decisions.has_destroyed(row, cached.state):
+        cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
+        decisions = self._node.rights.decisions
+        if cached_at is not None and cached.state is not None and decisions.has_destroyed(row, cached.state, decisions.generation):
             self._cache.invalidate(Change("config", application.name, name))
             cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
-        if cached.is_written and cached.state is not None:  # as after a read from the database
-            self._node.rights.lost_rows.remember(row, cached.state)
+        if cached.is_written:  # as after a read from the database
             self._copy.follow([row])
         envelopes = application.omit_deleting_fields(cached.record.envelopes) if application.deleting else cached.record.envelopes
         if cached_at is not None or cached.lost_at is not None:  # the application may have lost a field since
             envelopes = {field.name: envelopes[field.name] for field in application.fields if field.name in envelopes}
         if envelopes is not cached.record.envelopes:
             cached = cached._replace(record=cached.record._replace(envelopes=envelopes), responses={})
-        if cached_at is None and self._node.rights.has_heard_of_losses and self._may_be_outdated(row, cached):
-            cached_at = self._node.utc_now()  # readers of all releases then ask another server
         return _ReadConfig(cached, cached_at, plaintexts)
-
-    def _may_be_outdated(self, row: RowId, cached: _CachedConfig | None) -> bool:
-        """Whether another server may serve a newer value, which the database has lost."""
-        decisions, state = self._node.rights.decisions, cached and cached.state
-        rank = decisions.find_unknown_loss(row, [state] if cached and state and cached.lost_at else [])
-        return rank >= decisions.generation and (cached is None or (state is not None and state.stamp < rank))
 
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
         """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
@@ -233,8 +216,6 @@ class ConfigReader(ServiceBase):
         permit = self._authorize_read(call, application, reveal=reveal)
         sealed = cached.responses.get(reveal) if version in (0, cached.record.version) else None
         if sealed is None or sealed.application is not application:
-            return None
-        if self._node.rights.has_heard_of_losses and self._may_be_outdated(RowId("config", (application.name, name)), cached):
             return None
         keyring = self._node.keyring_for_decryption()
         if sealed.keyring is not keyring:

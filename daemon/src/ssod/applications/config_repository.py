@@ -1,47 +1,48 @@
 """Reads and writes configurations in the SSO database. Values go in and out encrypted."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
 from sqlalchemy import Row, select
 
 from ssod.core.history import UNKNOWN_AUTHOR, Author
-from ssod.core.newest import Record, RowState, SignedRow, choose, newer_row_error
+from ssod.core.lost_rows import lost_row_error
 from ssod.core.rights import RowId
+from ssod.core.row_states import RowState, SignedRow
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_live_application
 from ssod.db.bulk import encode_pairs
-from ssod.db.clock import as_utc
+from ssod.db.clock import as_utc, from_microseconds
 from ssod.db.config_notes import parse_notes
 from ssod.db.database import Database, Repository
 from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry_not_found_error
 from ssod.db.entry_writer import (
     EntryWrite,
-    WriteOptions,
     WrittenEntry,
     delete_entries,
     refuse_to_generate_if_deleted,
-    refuse_to_hide_newer,
     write_entries,
 )
 from ssod.db.history import EntryKey, read_newest_versions
+from ssod.db.lost_changes import list_open_rows
+from ssod.db.lost_reads import LostRow, find_lost, require_nothing_lost
 from ssod.db.records import Application, ConfigRecord, ConfigSummary
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import CONFIGS, Columns, Plaintexts
-from ssod.errors import NoKeyring, NotFound, Rejected, RowNotTrusted
+from ssod.db.signing.whole_rows import with_utc_times
+from ssod.errors import NotFound, RowNotTrusted
 
 
 class OpenedConfig(NamedTuple):
-    """`plaintexts` are the values that the check of the signature has decrypted. With `is_lost`, `state` is not from the
-    database. `has_newer` means that the database has lost a newer version. `rank` is for readers (client/rank.py).
+    """`plaintexts` are the values that the check of the signature has decrypted. With `is_lost`, the database has lost `state`.
+    `rank` is for readers (client/rank.py).
     """
 
     record: ConfigRecord
     plaintexts: Plaintexts
     state: RowState | None = None
     is_lost: bool = False
-    has_newer: bool = False
     rank: tuple[int, int] | None = None
 
     def __repr__(self) -> str:
@@ -63,25 +64,34 @@ def config_from_row(row: Columns, envelopes: dict[str, bytes]) -> ConfigRecord:
     )
 
 
-def _open(signer: RowSigner, row: SignedRow | StoredEntry, plaintexts: Plaintexts, state: RowState | None = None) -> OpenedConfig:
-    record = config_from_row(row[0], signer.omit_removed_fields(CONFIGS, *row))
-    return OpenedConfig(record, plaintexts, state, rank=state and (signer.decisions.rank_value(state), state.stamp))
+def rank_config(record: ConfigRecord, stamp: int, generation: int) -> tuple[int, int]:
+    value_stamp = min(record.notes.first_stamp or stamp, stamp)
+    return max(value_stamp, generation), value_stamp
 
 
-def _open_stored(signer: RowSigner, stored: StoredEntry, owner: int) -> OpenedConfig:
-    plaintexts = signer.decrypt_values(CONFIGS, *stored)
-    signed_at = signer.require(CONFIGS, *stored, plaintexts).signed_at
-    rank = max(signed_at, signer.decisions.settled)
-    state = RowState(signed_at, rank, owner, Record(stored.version), SignedRow(dict(stored.row), stored.envelopes))
-    return _open(signer, stored, plaintexts, state)
+def open_config(signer: RowSigner, row: SignedRow, identity: int | None) -> OpenedConfig:
+    """Check a configuration before a reader gets it. Raises the errors of `RowSigner.require`."""
+    plaintexts, decisions = signer.decrypt_values(CONFIGS, *row), signer.decisions
+    state = RowState(signer.require(CONFIGS, *row, plaintexts).signed_at, "whole", identity=identity, row=row)
+    if decisions.has_destroyed(CONFIGS.row_id(row.columns), state, decisions.generation):
+        raise lost_row_error(CONFIGS.row_id(row.columns))
+    record = config_from_row(row.columns, signer.omit_removed_fields(CONFIGS, *row))
+    return OpenedConfig(record, plaintexts, state, rank=rank_config(record, state.stamp, decisions.generation))
 
 
-def open_config_state(signer: RowSigner, state: RowState) -> OpenedConfig:
-    """Check a configuration from the local copy. Raises the errors of `RowSigner.require`."""
+def open_copied_config(signer: RowSigner, states: Mapping[RowId, RowState]) -> OpenedConfig:
+    (state,) = states.values()
     assert state.row is not None  # noqa: S101  for the type checker
-    plaintexts = signer.decrypt_values(CONFIGS, *state.row)
-    signer.require(CONFIGS, *state.row, plaintexts)
-    return _open(signer, state.row, plaintexts, state)
+    return open_config(signer, state.row, state.identity)
+
+
+def _summarize_lost(row: RowId, lost: LostRow) -> ConfigSummary:
+    """A refused configuration is listed too, because nobody may take it for absent."""
+    state = lost.served or lost.newest
+    notes = parse_notes(state.row.columns["notes"] if state.row is not None else None)
+    return ConfigSummary(
+        row.key[1], state.version, from_microseconds(state.updated_at or state.stamp), tuple(sorted(state.fields)), notes
+    )
 
 
 class ConfigRepository(Repository):
@@ -99,10 +109,15 @@ class ConfigRepository(Repository):
             ):
                 fields.setdefault(name, []).append(field)
             rows = connection.execute(select(t.config).where(t.config.c.application == application).order_by(t.config.c.name))
-            return [
-                ConfigSummary(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ())), parse_notes(r.notes))
+            found = {
+                r.name: ConfigSummary(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ())), parse_notes(r.notes))
                 for r in rows
-            ]
+            }
+            if application not in connection.signer.state.holds:
+                return list(found.values())
+            waiting = dict.fromkeys(row for row in list_open_rows(connection, CONFIGS) if row.key[0] == application)
+            found |= {row.key[1]: _summarize_lost(row, each) for row, each in find_lost(connection, CONFIGS, waiting).items()}
+            return [found[name] for name in sorted(found)]
 
     def find_time_of_version(self, application: str, name: str, version: int) -> datetime | None:
         """When this version was written. None unless it is the current one."""
@@ -121,61 +136,34 @@ class ConfigRepository(Repository):
         signer, row = self._database.new_signer(), RowId(CONFIGS.name, (application, name))
         found = self._read([(application, name)])
         stored = entries_from_rows("config", found).get((application, name))
-        if stored is not None and identity not in {None, found[0].owner}:
-            stored = None
-        opened = refusal = None
-        try:
-            opened = stored and _open_stored(signer, stored, found[0].owner)
-        except (RowNotTrusted, Rejected, NoKeyring) as error:
-            refusal = error
-        stamp = opened.state.stamp if opened is not None and opened.state is not None else 0
-        if (known := signer.lost_rows.find(None, CONFIGS, {row: stamp}).get(row)) is not None:
-            served = choose(known, signer.decisions, identity)
-            if served is not None and served.row is not None:
-                return open_config_state(signer, served)._replace(is_lost=served is not known.mirror)
-            if served is not None and served is not known.mirror and opened is not None:
-                raise newer_row_error(row)
-        if refusal is not None:
-            raise refusal
-        if opened is None:
+        if (lost := find_lost(self._database, CONFIGS, {row: stored}).get(row)) is not None:
+            if lost.served is None or identity not in {None, lost.served.identity}:
+                raise lost_row_error(row)
+            return open_copied_config(signer, {row: lost.served})._replace(is_lost=True)
+        if stored is None or identity not in {None, found[0].owner}:
             raise config_not_found_error(application, name)
-        if opened.state is not None:
-            if signer.decisions.has_destroyed(row, opened.state):
-                raise newer_row_error(row)
-            signer.lost_rows.remember(row, opened.state)
-        return opened
+        return open_config(signer, SignedRow(with_utc_times(stored.row), stored.envelopes), found[0].owner)
 
-    def find_to_replace(self, keys: Sequence[EntryKey], *, asks_copy: bool = False) -> list[OpenedConfig | None]:
-        """Like `get_config`, but it returns a rejected configuration as such. So is one that readers get from the local copy.
-        With `asks_copy`, this also notices an older row that somebody has put into a running database.
-        """
+    def find_to_replace(self, keys: Sequence[EntryKey]) -> list[OpenedConfig | RowNotTrusted | None]:
+        """Like `get_config`, but it returns a rejected configuration as such, and the error for a lost one."""
         signer, found = self._database.new_signer(), entries_from_rows("config", self._read(keys))
-        rows = {key: RowId(CONFIGS.name, key) for key in keys}
-        stored_rows = {row: found[key].row if key in found else None for key, row in rows.items()}
-        newer = signer.recall(None, CONFIGS, stored_rows) if asks_copy or signer.may_have_newer(key[0] for key in keys) else {}
+        lost = find_lost(self._database, CONFIGS, {RowId(CONFIGS.name, key): found.get(key) for key in keys})
 
-        def open_config(stored: StoredEntry | None, lost: RowState | None) -> OpenedConfig | None:
-            if lost is not None and lost.row is not None and signer.is_served(lost):
-                record = config_from_row(lost.row.columns, {})._replace(rejected="outdated")
-                return OpenedConfig(record, {}, is_lost=True, has_newer=True)
-            if stored is None:
-                return None
+        def open_stored(row: RowId, stored: StoredEntry | None) -> OpenedConfig | RowNotTrusted | None:
+            if row in lost or stored is None:
+                return lost_row_error(row) if row in lost else None
             plaintexts = signer.decrypt_values(CONFIGS, *stored)
-            may_be_outdated = lost is not None and lost.row is None and lost.stamp >= signer.decisions.generation
-            if cause := signer.check_to_replace(CONFIGS, *stored, plaintexts) or ("outdated" if may_be_outdated else None):
-                return OpenedConfig(config_from_row(stored.row, {})._replace(rejected=cause), {}, has_newer=lost is not None)
-            return _open(signer, stored, plaintexts)._replace(has_newer=lost is not None)
+            if cause := signer.check_to_replace(CONFIGS, *stored, plaintexts):
+                return OpenedConfig(config_from_row(stored.row, {})._replace(rejected=cause), {})
+            return OpenedConfig(config_from_row(stored.row, signer.omit_removed_fields(CONFIGS, *stored)), plaintexts)
 
-        return [open_config(found.get(key), newer.get(rows[key])) for key in keys]
+        return [open_stored(RowId(CONFIGS.name, key), found.get(key)) for key in keys]
 
-    def check_creation(self, application: Application, name: str, options: WriteOptions) -> None:
-        """What `put_configs` would check for a configuration that the database lacks. Raises ConfigDeleted, RowNotTrusted."""
+    def check_generation(self, application: Application, name: str) -> None:
+        """What `put_configs` would check before it generates a value of a new configuration. Raises ConfigDeleted."""
         key = application.name, name
         with self._database.read_only_connection() as connection:
-            signer, row = connection.signer, RowId(CONFIGS.name, key)
-            refuse_to_hide_newer(signer, row, options, signer.recall(connection, CONFIGS, {row: None}).get(row))
-            if options.generate:
-                refuse_to_generate_if_deleted(connection, application, name, read_newest_versions(connection, "config", [key])[key])
+            refuse_to_generate_if_deleted(connection, application, name, read_newest_versions(connection, "config", [key])[key])
 
     def put_configs(self, writes: Sequence[EntryWrite]) -> list[WrittenEntry]:
         """Store all of them, or none. Raises the errors of `write_entries`."""
@@ -188,9 +176,8 @@ class ConfigRepository(Repository):
             deleted = delete_entries(
                 connection, "config", read_live_application(connection, application), {name: version or None}, author
             )
-            signer, row = connection.signer, RowId(CONFIGS.name, (application, name))
-            if not deleted and signer.find_unknown_loss(connection, CONFIGS, row) >= signer.decisions.generation:
-                raise newer_row_error(row)
+            if not deleted:
+                require_nothing_lost(connection, CONFIGS, {RowId(CONFIGS.name, (application, name)): None})
         if not deleted:
             raise config_not_found_error(application, name)
         return deleted[name]

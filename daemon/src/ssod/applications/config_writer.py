@@ -6,7 +6,7 @@ from functools import partial
 from ssod.access.authorizer import Permit
 from ssod.applications.ciphertexts import Ciphertexts, diff_encrypted_fields, encrypt_fields
 from ssod.applications.config_reader import ConfigReader, format_envelope_key_ids
-from ssod.applications.config_repository import ConfigRepository, config_not_found_error
+from ssod.applications.config_repository import ConfigRepository, OpenedConfig, config_not_found_error
 from ssod.applications.encryption import EncryptionService
 from ssod.applications.repository import require_expected_version
 from ssod.common.batcher import MAX_BATCH_ITEMS, Batcher
@@ -18,14 +18,13 @@ from ssod.core.field_dates import date_changes, next_dates, require_values_for_d
 from ssod.core.generation import GenerationRule, generate_value
 from ssod.core.history import Changes
 from ssod.core.names import require_valid_name
-from ssod.core.newest import newer_row_error
 from ssod.core.rights import RowId, rejected_row_error
 from ssod.db.applications import require_declared_fields
 from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, WrittenEntry
 from ssod.db.records import Application, ConfigRecord
 from ssod.db.signing.tables import Plaintexts
-from ssod.errors import InvalidValue, Rejected
+from ssod.errors import InvalidValue, Rejected, RowNotTrusted
 from ssod.node.context import ServiceBase, ServiceContext
 
 
@@ -45,7 +44,6 @@ class ConfigWriter(ServiceBase):
         self._reader = reader
         self._encryption = encryption
         self._find = Batcher(context.executor, repository.find_to_replace, lambda key: key)
-        self._find_to_build_on = Batcher(context.executor, partial(repository.find_to_replace, asks_copy=True), lambda key: key)
         self._write = Batcher(context.executor, repository.put_configs, lambda write: (write.application, write.name))
 
     async def put(
@@ -77,8 +75,8 @@ class ConfigWriter(ServiceBase):
             require_expected_version(f"configuration {subject}", version, options.if_version)
         changes = self._compare(permit, before, plaintexts, values, options)
         new_dates = self._compare_dates(before, changes, options) if options.dates else []
-        if dry_run and before is None:
-            await self._executor(self._repository.check_creation, application, name, options)
+        if dry_run and before is None and options.generate:
+            await self._executor(self._repository.check_generation, application, name)
         if dry_run or (before is not None and before.rejected is None and not (changes or new_dates or options.is_cas)):
             self._reader.forget_older(application, name, version)
             return WrittenEntry(version, changes, before.updated_at if before else self._node.utc_now(), new_dates)
@@ -90,7 +88,7 @@ class ConfigWriter(ServiceBase):
                 application=application.name,
                 name=name,
                 envelopes=sealed,
-                options=options._replace(lowest=version + 1),  # readers may have got a higher number from the local copy
+                options=options,
                 context=WriteContext(key_id=keyring.current.id, author=self._author(permit), now=self._node.utc_now()),
                 plaintexts={**plaintexts, **{each: values[each[0]].encode() for each in sealed.items()}},
             )
@@ -129,7 +127,7 @@ class ConfigWriter(ServiceBase):
         permit = self._authorizer.authorize(call, "change configuration", application, audit="later")
         self._require_keyring_for_history(application)
         if dry_run:
-            if (stored := await self._find((application.name, name))) is None:
+            if (stored := await self._find_one(application.name, name)) is None:
                 raise config_not_found_error(application.name, name)
             return stored.record.version
         permit.audit("delete configuration", f"{application.name}/{name}")
@@ -154,15 +152,17 @@ class ConfigWriter(ServiceBase):
         is_same = {field: each.decode() for (field, _unused), each in plaintexts.items()} == values
         return None if is_same else (cached, plaintexts)
 
+    async def _find_one(self, application: str, name: str) -> OpenedConfig | None:
+        if isinstance(stored := await self._find((application, name)), RowNotTrusted):
+            raise stored
+        return stored
+
     async def _find_stored(self, application: str, name: str, options: WriteOptions) -> tuple[ConfigRecord | None, Plaintexts]:
-        stored = await (self._find_to_build_on if options.builds_on_stored else self._find)((application, name))
+        stored = await self._find_one(application, name)
         if stored is None and options.must_exist:
             raise config_not_found_error(application, name)
         if stored is None:
             return None, {}
-        has_read_older = options.if_version is not None and stored.record.rejected == "outdated" and not stored.is_lost
-        if stored.has_newer and (options.builds_on_stored or has_read_older):
-            raise newer_row_error(RowId("config", (application, name)))
         if stored.record.rejected is not None and options.builds_on_stored:
             raise rejected_row_error(RowId("config", (application, name)), stored.record.rejected)
         return stored.record, stored.plaintexts

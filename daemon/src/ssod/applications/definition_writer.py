@@ -3,23 +3,20 @@
 Each function sends a constant number of statements.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Sequence
 
 from sqlalchemy import select, text
 
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import Author
-from ssod.core.newest import RowState, newer_row_error
-from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, application_to_row
 from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs
 from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change
 from ssod.db.grant_writer import add_grant_deletion
-from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, read_newest_versions, read_next_history_time
+from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, read_newest_versions
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.connection import SigningConnection
-from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import APPLICATIONS, UNIT_GRANTS, Columns
 
 
@@ -33,38 +30,6 @@ def _read_newest(connection: SigningConnection, names: Collection[str]) -> dict[
         name: each
         for (name, _unused), each in read_newest_versions(connection, "application", zip(names, names, strict=True)).items()
     }
-
-
-def recall_definitions(connection: SigningConnection, stored: Mapping[str, Columns | None]) -> dict[str, RowState]:
-    """The newer states of these applications that the database has lost, by name."""
-    rows = {RowId(APPLICATIONS.name, (name,)): each for name, each in stored.items()}
-    return {row.key[0]: each for row, each in connection.signer.recall(connection, APPLICATIONS, rows).items()}
-
-
-def require_own_name(name: str, identity: int | None, newer: RowState | None) -> None:
-    """Raises RowNotTrusted if another application waits to get this name back."""
-    if newer is not None and newer.row is not None and newer.identity != identity:
-        raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
-
-
-def require_known_rights(signer: RowSigner, name: str, newer: RowState | None) -> None:
-    """Raises RowNotTrusted if a change could miss or undo lost rights, because neither this server nor the ledger has them."""
-    if newer is None and not signer.is_copying and signer.decisions.has_unnamed_lost_rights(name):
-        raise newer_row_error(RowId(APPLICATIONS.name, (name,)))
-
-
-def lowest_version(signer: RowSigner, before: Application, newer: RowState | None) -> int:
-    """No repair writes back a lost definition that a change has replaced. A skipped number tells a rollback that it is missing."""
-    return before.version + 2 if signer.is_served(newer) else 0
-
-
-def remove_lost_fields(connection: SigningConnection, desired: Application, newer: RowState | None) -> None:
-    """Remove the fields that only a lost definition has. `newer` is this server's, which the ledger may not name yet."""
-    fields = set(connection.signer.decisions.list_lost_fields(desired.name))
-    if newer is not None and newer.row is not None:
-        fields |= {each["name"] for each in newer.row.columns["fields"]}
-    if fields := fields - {each.name for each in desired.fields}:
-        connection.signer.remove_fields(desired.name, fields, max(read_next_history_time(connection), newer.rank if newer else 0))
 
 
 def add_definition(history: HistoryWriter, application: Application, old: Columns | None) -> None:
@@ -136,10 +101,8 @@ def insert_applications(
     names = [each.name for each in applications]
     reused = find_used_names(connection, names)
     history, newest, stored = HistoryWriter(connection, author), _read_newest(connection, names), []
-    newer = recall_definitions(connection, dict.fromkeys(names))
     for each in applications:
         application = each
-        require_own_name(each.name, each.created_at if restored else None, newer.get(each.name))
         if restored is None and not connection.signer.is_copying:
             application = each._replace(created_at=history.next_time() * (1 if each.name in reused else -1))
         change = EntryChange(name=each.name, action="undelete" if restored else "create", restored=restored)
@@ -156,14 +119,9 @@ def replace_definitions(connection: SigningConnection, applications: Sequence[Ap
     names = [each.name for each in applications]
     rows = {row.name: row for row in connection.execute(select(t.application).where(t.application.c.name.in_(names)))}
     history, newest, stored = HistoryWriter(connection, author, batch_size=len(names)), _read_newest(connection, names), []
-    newer = recall_definitions(connection, {name: rows[name]._mapping for name in names})
     for each in applications:
-        require_own_name(each.name, each.created_at, newer.get(each.name))
-        require_known_rights(connection.signer, each.name, newer.get(each.name))
-        remove_lost_fields(connection, each, newer.get(each.name))
         before = application_from_row(connection, rows[each.name])
-        lowest = lowest_version(connection.signer, before, newer.get(each.name))
-        change = EntryChange(name=each.name, action="change", fields=changed_properties(before, each), lowest=lowest)
+        change = EntryChange(name=each.name, action="change", fields=changed_properties(before, each))
         stored.append(each._replace(version=record_replacement(history, before, change, (), newest[each.name])))
         add_definition(history, stored[-1], rows[each.name]._mapping)
     history.rows.send(connection)

@@ -8,11 +8,10 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.core.limits import MAX_APPLICATION_MEMBERS
-from ssod.core.newest import Decisions
-from ssod.core.rights import RowId, row_right
 from ssod.core.secret_fields import is_masked_by_default
+from ssod.db.applications import application_to_row, parse_application, without_withdrawn_rights
 from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
-from ssod.db.signing.tables import PERMISSIVE_FLAGS
+from ssod.db.signing.tables import APPLICATIONS
 from ssod.schemas.applications import ApplicationType, Field, FieldSpec, Flags, Plan
 
 _APPLICATION_DATA_NOUNS = ("configuration", "mapping", "unit credential")
@@ -164,34 +163,12 @@ def describe_data_losses(before: Application, desired: Application, usage: Appli
     ]
 
 
-def describe_losses_in_copies(before: Application, desired: Application, decisions: Decisions) -> list[str]:
-    """After a restore, the database cannot count the values that only the local copies have."""
-    if not decisions.find_loss(desired.name):
-        return []
-    if before.type != desired.type:
-        return ["the configurations that only local copies have are deleted"]
-    fields = {*(each.name for each in before.fields), *decisions.list_lost_fields(desired.name)}
-    fields -= {each.name for each in desired.fields}
-    return [f"field {each} is deleted from the configurations that only local copies have" for each in sorted(fields)]
-
-
-def add_lost_rights(application: Application, decisions: Decisions) -> Application:
-    """A server that was off lacks the lost definition, but the ledger names its rights. A change that omits them withdraws them."""
-    prefix = f"{row_right(RowId('application', (application.name,)))}/"
-    for right, rank in sorted(decisions.list_lost_rights().items()):
-        if right.startswith(prefix) and rank >= decisions.generation and not application.rejected:
-            kind, _unused, item = right.removeprefix(prefix).partition("/")
-            if kind == "enabled":
-                application = application._replace(enabled=True)
-            elif kind == "flags" and item in PERMISSIVE_FLAGS:
-                application = application._replace(
-                    flags=msgspec.structs.replace(application.flags, **{item: PERMISSIVE_FLAGS[item]})
-                )
-            elif kind == "users" and item not in application.users:
-                application = application._replace(users=(*application.users, item))
-            elif kind == "administrators" and item not in application.administrators:
-                application = application._replace(administrators=(*application.administrators, item))
-    return application
+def only_takes_away(before: Application, desired: Application) -> bool:
+    """Whether the change withdraws rights, and does nothing else."""
+    old, new = (application_to_row(each, 0) for each in (before, desired))
+    withdrawn = APPLICATIONS.rights_of(old) - APPLICATIONS.rights_of(new)
+    rest = without_withdrawn_rights(old, withdrawn) if withdrawn else None
+    return rest is not None and not describe_application_changes(parse_application(rest), desired)
 
 
 def describe_data_deletions(counts: ApplicationUsageCounts) -> list[str]:

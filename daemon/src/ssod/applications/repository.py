@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 from sqlalchemy import Connection, Table, func, select
 
+from ssod.access.repository import replace_by_lost
 from ssod.applications.batch_delete import (
     DELETION_BATCH_ROWS,
     DeletionCursor,
@@ -21,32 +22,32 @@ from ssod.applications.definition_writer import (
     changed_properties,
     find_used_names,
     insert_applications,
-    lowest_version,
-    recall_definitions,
     record_replacement,
-    remove_lost_fields,
-    require_known_rights,
-    require_own_name,
+    replace_definitions,
 )
 from ssod.core.history import UNKNOWN_AUTHOR, Author
-from ssod.core.rights import row_right
+from ssod.core.lost_rows import Loss, held_error, lost_row_error
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import (
     DELETING_FIELD_PREFIX,
     application_from_row,
-    application_from_verdict,
     application_to_row,
-    keep_masks,
     read_applications,
+    without_withdrawn_rights,
 )
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Database, Repository
 from ssod.db.environment import lock_environment
 from ssod.db.history import EntryChange, HistoryWriter, read_next_history_time, write_action
+from ssod.db.lost_changes import write_losses
+from ssod.db.lost_reads import LostRow, find_lost
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts
+from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.tables import APPLICATIONS, PRINCIPAL_COLUMNS, detail_right
+from ssod.db.signing.signer import RowOrigin
+from ssod.db.signing.tables import APPLICATIONS
 from ssod.errors import ApplicationInUse, ApplicationNotFound, VersionConflict
 from ssod.schemas.applications import Field
 
@@ -64,6 +65,11 @@ def _require_application_row(connection: Connection, name: str) -> Any:
     if row is None:
         raise ApplicationNotFound(f"there is no application {name!r}")
     return row
+
+
+def _find_lost_definition(connection: SigningConnection, name: str, row: Any) -> LostRow | None:
+    row_id = RowId(APPLICATIONS.name, (name,))
+    return find_lost(connection, APPLICATIONS, {row_id: row and (row._mapping, {})}).get(row_id)
 
 
 def require_expected_version(label: str, actual: int, expected: int | None) -> None:
@@ -151,46 +157,35 @@ class ApplicationRepository(Repository):
             return application_from_row(connection, _require_application_row(connection, name))
 
     def find_newest(self, name: str) -> Application | None:
-        """What a change of this application replaces: the one that readers get, with the number of the stored version. Raises
-        RowNotTrusted if the database has lost another application with this name, or rights that this server does not know.
-        """
+        """What a change of this application replaces: the one that readers get, with the number of the stored version."""
         with self._database.read_only_connection() as connection:
             row = _read_application_row(connection, name)
+            lost = _find_lost_definition(connection, name, row)
             stored = None if row is None else application_from_row(connection, row)
-            newer = recall_definitions(connection, {name: row and row._mapping}).get(name)
-            require_known_rights(connection.signer, name, newer)
-            if stored is None or stored.identity is not None:
-                require_own_name(name, stored and stored.identity, newer)
-            if stored is None or newer is None or not connection.signer.is_served(newer):
-                return stored
-            if newer.row is None or newer.row.columns["type"] != stored.type:
-                return stored._replace(rejected=stored.rejected or "outdated")
-            served = application_from_verdict(newer.row.columns, connection.signer.inspect(APPLICATIONS, newer.row.columns))
-            return keep_masks(served, stored)._replace(version=stored.version, rejected=stored.rejected)
+            served = stored if lost is None else replace_by_lost(connection.signer, stored, row and row._mapping, lost.served)
+            return served if lost is None or served is None else served._replace(version=row.version if row else 0, deleting=())
 
-    def withdraw_lost_rights(self, desired: Application, *, dry_run: bool) -> list[str]:
-        """Withdraw the rights that only a lost definition has, so that `restore` does not bring them back. Returns their names."""
-        with self._database.read_only_connection() if dry_run else self._database.write_transaction() as connection:
-            signer, row = connection.signer, _read_application_row(connection, desired.name)
-            own_right = row_right(APPLICATIONS.row_id({"name": desired.name}))
-            kept = APPLICATIONS.rights_of(application_to_row(desired, desired.version))
-            rights = set(signer.withdraw_lost_rights(own_right, kept, dry_run=dry_run))
-            newer = recall_definitions(connection, {desired.name: row and row._mapping}).get(desired.name)
-            if newer is not None and newer.row is not None:
-                lost = application_from_verdict(newer.row.columns, signer.inspect(APPLICATIONS, newer.row.columns))
-                rights |= {detail_right(own_right, role, each) for role in PRINCIPAL_COLUMNS for each in getattr(lost, role)} - kept
-                signer.withdraw([] if dry_run else rights, newer.stamp)
-            fields = signer.decisions.list_lost_fields(desired.name).keys() - {each.name for each in desired.fields}
-            if not dry_run:
-                remove_lost_fields(connection, desired, None)
-            return sorted([*(each.removeprefix(f"{own_right}/") for each in rights), *(f"field {each}" for each in fields)])
+    def take_away(self, desired: Application, author: Author) -> Application:
+        """Like `put` for a held application, from which `desired` only takes rights away.
 
-    def is_outdated(self, name: str) -> bool:
-        """Whether readers get a definition that the database has lost."""
-        with self._database.read_only_connection() as connection:
-            row = _read_application_row(connection, name)
-            newer = recall_definitions(connection, {name: row and row._mapping}).get(name)
-            return newer is not None and newer.row is not None and connection.signer.is_served(newer)
+        If its definition is lost, this becomes another lost change, so that people can still choose the database's one.
+        """
+        with self._database.write_transaction() as connection:
+            signer, row = connection.signer, _read_application_row(connection, desired.name, lock=True)
+            signer.require_keyring()
+            signer.may_change_held = True
+            lost, row_id = _find_lost_definition(connection, desired.name, row), RowId(APPLICATIONS.name, (desired.name,))
+            if lost is None:
+                require_expected_version(f"application {desired.name}", 0 if row is None else row.version, desired.version)
+                return replace_definitions(connection, [desired], author)[0]
+            if lost.served is None or lost.served.row is None:
+                raise lost_row_error(row_id)
+            columns = lost.served.row.columns
+            withdrawn = APPLICATIONS.rights_of(columns) - APPLICATIONS.rights_of(application_to_row(desired, desired.version))
+            signer.set_origin(row_id, RowOrigin(author, lost.served.identity))
+            signer.sign(APPLICATIONS, without_withdrawn_rights(columns, withdrawn) or columns, columns)
+            write_losses(connection, {row_id: [Loss(signer.changes.pop(row_id))]})
+            return desired
 
     def is_deleted(self, name: str) -> bool:
         """Whether an application had this name, and is deleted. An interrupted deletion counts."""
@@ -232,23 +227,20 @@ class ApplicationRepository(Repository):
             connection.signer.require_keyring()
             row = _read_application_row(connection, desired.name, lock=True)
             require_expected_version(f"application {desired.name}", 0 if row is None else row.version, if_version)
+            if _find_lost_definition(connection, desired.name, row) is not None:
+                raise held_error([desired.name])
             if row is None:
                 return insert_applications(connection, [desired], author, restored)[0]
             before = application_from_row(connection, row)
-            newer = recall_definitions(connection, {desired.name: row._mapping}).get(desired.name)
             if before.identity is not None:
-                require_own_name(desired.name, before.identity, newer)
                 desired = desired._replace(created_at=before.created_at)
-            if connection.signer.is_served(newer):
-                expected = None  # the caller has compared with the newer definition
-            elif before._replace(version=0) == desired._replace(version=0):
+            if before._replace(version=0) == desired._replace(version=0):
                 return before
             history, deleting = HistoryWriter(connection, author), _fields_to_delete(before, desired)
-            lowest = lowest_version(connection.signer, before, newer)
             has_data_to_delete = not deleting <= set(cleared) & set(before.deleting)
             if has_data_to_delete and exceeds_one_batch(connection, desired.name, self._batch_size):
                 if deleting != set(before.deleting):
-                    change = EntryChange(name=desired.name, action="change", fields=["data"], lowest=lowest)
+                    change = EntryChange(name=desired.name, action="change", fields=["data"])
                     before = before._replace(version=record_replacement(history, before, change, deleting))
                     _mark_data_for_deletion(history, before, row, deleting)
                 return before._replace(deleting=tuple(sorted(deleting)))
@@ -259,16 +251,13 @@ class ApplicationRepository(Repository):
                 action=write_action(row.version, restored),
                 fields=changed_properties(before, desired),
                 restored=restored,
-                lowest=lowest,
             )
-            remove_lost_fields(connection, desired, newer)
             desired = desired._replace(version=record_replacement(history, before, change, deleting))
             history.rows.send(connection)
             if has_data_to_delete:
                 delete_data_at_once(connection, before, deleting, author, self._batch_size)
             if before.identity is None and not restored:  # the row may claim to be an earlier application
-                identity = newer.identity if newer is not None and newer.row is not None else None
-                desired = desired._replace(created_at=read_next_history_time(connection) if identity is None else identity)
+                desired = desired._replace(created_at=read_next_history_time(connection))
             add_definition(history, desired, row._mapping)
             history.rows.send(connection)
             return desired
@@ -298,7 +287,6 @@ class ApplicationRepository(Repository):
                 return True  # another server has finished the deletion. If the application exists, it is a new one
             row = _require_application_row(connection, name)
             application = application_from_row(connection, row)
-            recall_definitions(connection, {name: row._mapping})
             if not with_data:
                 require_empty_application(name, count_application_data(connection, name, ()).all)
             history = HistoryWriter(connection, author)

@@ -1,6 +1,5 @@
 """Creates, changes and deletes applications: their type, their fields, and who may use them."""
 
-from contextlib import suppress
 from functools import partial
 
 from ssod.access.authorizer import Permit
@@ -8,11 +7,10 @@ from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.applications.definition_writer import changed_properties
 from ssod.applications.plan import (
     ApplicationSpec,
-    add_lost_rights,
     describe_data_deletions,
     describe_long_lists,
-    describe_losses_in_copies,
     may_stay_without_users,
+    only_takes_away,
     plan_application_change,
     unusable_application_reasons,
 )
@@ -26,10 +24,8 @@ from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.access import Caller, check_principal, reject_joined_principals
 from ssod.core.names import require_valid_name
-from ssod.core.newest import newer_row_error
-from ssod.core.rights import RowId
 from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
-from ssod.errors import ApplicationIncomplete, ApplicationNotFound, InvalidValue, RowNotTrusted, WouldLoseData
+from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DatabaseRolledBack, InvalidValue, WouldLoseData
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.applications import ApplicationType, Plan
 
@@ -46,21 +42,10 @@ class ApplicationService(ServiceBase):
         return [a for a in applications if self._authorizer.has_right(caller, "read application", a)]
 
     async def get(self, call: Call, name: str) -> Application:
-        """Callers edit this and store it. So after a restore, it has the rights that `put` would otherwise withdraw."""
-        newest: Application | None = None
-        with suppress(RowNotTrusted):  # then `put` is refused
-            newest = await self._executor(self._repository.find_newest, name)
-        application = newest or await self._get_stored(name)
+        """After a restore, this is the definition that readers get."""
+        application = await self._executor(self._repository.find_newest, name) or await self._executor(self._repository.get, name)
         self._authorizer.authorize(call, "read application", application, audit="never")
-        return add_lost_rights(application, self._node.rights.decisions)
-
-    async def _get_stored(self, name: str) -> Application:
-        try:
-            return await self._executor(self._repository.get, name)
-        except ApplicationNotFound:
-            if (served := self._policy.cached_application(name)) is not None and served.is_lost:
-                raise newer_row_error(RowId("application", (name,))) from None
-            raise
+        return application
 
     async def put(
         self, call: Call, spec: ApplicationSpec, if_version: int | None, *, accept_loss: bool, dry_run: bool
@@ -77,9 +62,10 @@ class ApplicationService(ServiceBase):
     async def _put_spec(
         self, call: Call, spec: ApplicationSpec, if_version: int | None, *, accept_loss: bool, dry_run: bool
     ) -> tuple[Application, Plan]:
-        before = await self._find_newest(call, spec.name)
-        after = spec.apply_to(before and add_lost_rights(before, self._node.rights.decisions))
-        permit, right = self._authorize_change(call, before, after)
+        before = await self._executor(self._repository.find_newest, spec.name)
+        after = spec.apply_to(before)
+        takes_away = before is not None and only_takes_away(before, after)
+        permit, right = self._authorize_change(call, before, after, may_be_held=takes_away)
         require_expected_version(f"application {after.name}", before.version if before else 0, if_version)
         # Only this type gives more than the others: the credentials of a host to all users on it.
         if before is not None and before.rejected and spec.type is None and before.type is ApplicationType.HOST_GROUP:
@@ -95,14 +81,17 @@ class ApplicationService(ServiceBase):
         if not accept_loss and (before is None or before.visible_to_callers is None):
             await self._require_unused_name(after.name)
         usage, plan = await self._plan(before, after, accept_loss=accept_loss)
-        if not plan.changes:
-            return after, Plan(
-                changes=await self._withdraw_lost_rights(permit, right, after, dry_run=dry_run), destroys=plan.destroys
-            )
-        if dry_run:
+        if dry_run or not plan.changes:
             return after, plan
         permit.audit(right, after.name)
-        return await self._store(permit, before, after, usage), plan
+        try:
+            return await self._store(permit, before, after, usage), plan
+        except DatabaseRolledBack:
+            if not takes_away:
+                raise
+        stored = await self._executor(self._repository.take_away, after, self._author(permit))
+        await self._policy.reload_after_change([after.name])
+        return stored, plan
 
     async def _require_unused_name(self, name: str) -> None:
         """A ciphertext is bound only to the name of its application."""
@@ -112,14 +101,6 @@ class ApplicationService(ServiceBase):
                 next_step=f"choose another name, or run `ssoctl application undelete {name}`. To use the name again, say"
                 " data_loss: accept, or --accept-data-loss with `ssoctl application put`",
             )
-
-    async def _withdraw_lost_rights(self, permit: Permit, right: str, after: Application, *, dry_run: bool) -> list[str]:
-        withdraw = partial(self._repository.withdraw_lost_rights, after)
-        extra = await self._executor(withdraw, dry_run=True)
-        if extra and not dry_run:
-            permit.audit(right, after.name)
-            extra = await self._executor(withdraw, dry_run=False)
-        return [f"{each} is withdrawn from a definition that the database has lost" for each in extra]
 
     async def restore(self, call: Call, before: Application | None, old: Application, *, dry_run: bool) -> Plan:
         """Make an old version of the definition the current one. Raises WouldLoseData if the history could not undo this."""
@@ -137,17 +118,20 @@ class ApplicationService(ServiceBase):
             await self._store(permit, before, after, usage, old.version)
         return plan
 
-    def _authorize_change(self, call: Call, before: Application | None, after: Application) -> tuple[Permit, str]:
+    def _authorize_change(
+        self, call: Call, before: Application | None, after: Application, *, may_be_held: bool = False
+    ) -> tuple[Permit, str]:
         # Administrators of an application can change its users, but not its other properties.
         only_users = before is not None and before._replace(users=after.users, deleting=()) == after
         right = "change application users" if only_users else "change application"
-        return self._authorizer.authorize(call, right, before, audit="later"), right
+        permit = self._authorizer.authorize(call, right, before, audit="later", may_be_held=True)
+        if not may_be_held:
+            self._node.rights.require_not_held(after.name)
+        return permit, right
 
     async def _plan(self, before: Application | None, after: Application, *, accept_loss: bool) -> tuple[ApplicationUsage, Plan]:
         usage = await self._count_affected_data(before, after)
         plan = plan_application_change(before, after, usage)
-        if before is not None:
-            plan.destroys.extend(describe_losses_in_copies(before, after, self._node.rights.decisions))
         is_lowered = before is not None and after.history.at_least(before.history) != after.history
         if is_lowered and await self._executor(self._repository.has_old_values, after.name):
             plan.destroys.append("old versions beyond the new limits of the history are removed")
@@ -181,16 +165,6 @@ class ApplicationService(ServiceBase):
         cursor: DeletionCursor | None = DELETION_START_CURSOR
         while cursor is not None:
             cursor = await self._executor(self._repository.delete_batch, name, cursor, self._author(permit))
-
-    async def _find_newest(self, call: Call, name: str) -> Application | None:
-        try:
-            return await self._executor(self._repository.find_newest, name)
-        except RowNotTrusted:
-            self._authorizer.authorize(call, "change application users", self._policy.cached_application(name), audit="never")
-            raise
-
-    async def is_outdated(self, name: str) -> bool:
-        return await self._executor(self._repository.is_outdated, name)
 
     async def find(self, name: str) -> Application | None:
         try:
@@ -227,14 +201,12 @@ class ApplicationService(ServiceBase):
         """Delete an application. Returns sentences about the data that is deleted with it. Raises ApplicationInUse if it has data
         and `with_data` is False.
         """
-        application = await self._get_stored(name)
+        application = await self._executor(self._repository.find_newest, name) or await self._executor(self._repository.get, name)
         permit = self._authorizer.authorize(call, "change application", application, audit="later")
         author = self._author(permit)
         self._require_keyring_for_history(application)
         counts = (await self._executor(self._repository.count_data, name)).all
         if not with_data:
-            if self._node.rights.decisions.find_loss(name):
-                raise newer_row_error(RowId("application", (name,)))
             require_empty_application(name, counts)
         if not dry_run:
             permit.audit("delete application", name)

@@ -21,7 +21,7 @@ SEARCH_SECONDS = 2.0
 SEARCH_PAUSE_SECONDS = 5.0
 OUTDATED_NEXT_STEP = (
     "start the other servers. After a restore, decide on the master: `ssoctl database repair --newer-rows restore`."
-    " If its --dry-run does not list this value, store the value again first"
+    " If its --dry-run does not list this value, as after a recovery, only this reader has it: store it again"
 )
 
 

@@ -34,10 +34,9 @@ class _CacheEntry(Generic[V]):
     reader has got such a value yet.
     """
 
-    __slots__ = ("as_of", "exact", "is_unread", "last_discard", "size", "transaction", "value")
+    __slots__ = ("as_of", "exact", "is_unread", "size", "transaction", "value")
 
-    def __init__(self, value: V, size: int, as_of: datetime, last_discard: int, *, is_fresh: bool) -> None:
-        self.last_discard = last_discard
+    def __init__(self, value: V, size: int, as_of: datetime, *, is_fresh: bool) -> None:
         self.value = value
         self.size = size
         self.as_of = as_of
@@ -101,7 +100,7 @@ class Cache(Generic[V]):
             entry.is_unread = False
             return fresh, None
         # The local copy follows only what was read. So nothing would correct an unread value after a missed notification.
-        if entry is not None and (entry.is_unread or entry.last_discard < self._copy.last_discard):
+        if entry is not None and entry.is_unread:
             self._drop(key)  # it must not stand in for the database
         entry = self._entries.get(key)
         if entry is not None and self._copy.is_database_lost:
@@ -150,11 +149,10 @@ class Cache(Generic[V]):
         keeps the value only if nothing else has happened to the key meanwhile.
         """
         transactions = self._writes[key] = set[str]()  # an earlier write of this key gives way
-        last_discard = self._copy.last_discard
 
         def keep(value: V, transaction: str) -> None:
             is_undisturbed = self._writes.get(key) is transactions and transactions <= {transaction} and key not in self._loads
-            if is_undisturbed and self._feed.is_connected and last_discard == self._copy.last_discard:
+            if is_undisturbed and self._feed.is_connected:
                 self._store(key, value, transaction)
 
         if key in self._loads:
@@ -167,7 +165,7 @@ class Cache(Generic[V]):
 
     def _store(self, key: Key, value: V, transaction: str = "") -> None:
         self._drop(key)
-        entry = _CacheEntry(value, 0, self._clock.now().utc, self._copy.last_discard, is_fresh=self._feed.is_connected)
+        entry = _CacheEntry(value, 0, self._clock.now().utc, is_fresh=self._feed.is_connected)
         self._entries[key], entry.transaction, entry.is_unread = entry, transaction, bool(transaction)
         if transaction:  # it must not displace a value that somebody has read
             self._entries.move_to_end(key, last=False)

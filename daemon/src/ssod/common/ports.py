@@ -11,13 +11,12 @@ from ssod.core.audit import AuditLine, AuditLogHead, AuditProblem
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.ledger import Ledger
 from ssod.core.ha.state import Instant
-from ssod.core.newest import RowState
 from ssod.core.rights import RowId
-from ssod.db.database import Database
+from ssod.core.row_states import Counts, RowState
 from ssod.db.records import ServerRecord
 from ssod.db.signing.signer import RowSigner
 from ssod.errors import DatabaseUnavailable
-from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedStates
+from ssod.schemas.local_copy import ComparedCopy, CopiedChanges
 from ssod.schemas.master import MastershipManagedBy
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
@@ -144,51 +143,32 @@ class CopyReader(Protocol):
     @property
     def is_database_lost(self) -> bool: ...
 
-    @property
-    def last_discard(self) -> int:
-        """The generation in which a person last discarded lost rows. 0 if this copy cannot tell which rows are left."""
-
-    @property
-    def is_kept(self) -> bool: ...
-
-    @property
-    def has_newer_rows(self) -> bool:
-        """Whether it has configurations or rights that the database lacks."""
-
-    @property
-    def has_rows_to_re_encrypt(self) -> bool:
-        """Whether such rows may still need a retired secret."""
-
     def find_problem(self) -> NotInCopy | None:
         """Why the copy answers nothing at all, or None."""
 
     def follow(self, rows: Sequence[RowId]) -> None:
         """From now on, keep these rows in the copy."""
 
-    async def read_state(
-        self, row: RowId, identity: int | None, function: Callable[[RowSigner, RowState], T]
-    ) -> tuple[T, datetime]:
-        """Like `read`, for the row that this server serves to the application with this identity."""
-
     async def read(
-        self, rows: Sequence[RowId], function: Callable[[Database], T], identity: int | None = None
+        self, rows: Sequence[RowId], function: Callable[[RowSigner, dict[RowId, RowState]], T], identity: int | None = None
     ) -> tuple[T, datetime]:
-        """Run a repository's read on the copy, and also return when the copy was last current. `rows` are all on which the result
-        depends, or none for the rights. With `identity`, they must belong to that application. Raises NotInCopy and NoKeyring.
+        """Give those of these rows that exist to `function`, which must check them. Also returns when the copy was last current.
+        With `identity`, they must belong to that application. Raises NotInCopy and NoKeyring.
         """
+
+    async def read_rights(self, function: Callable[[RowSigner, dict[RowId, RowState]], T]) -> T:
+        """Like `read`, for all applications and role members, and the SSO switch."""
 
 
 class Peers(Protocol):
     async def borrow_keyring(self, server: ServerRecord, timeout: float) -> tuple[Ledger, Keyring]:
-        """Raises PeerFailed, like the next two."""
+        """Raises PeerFailed, like the next three."""
 
-    async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys: ...
+    async def compare_copy(self, server: ServerRecord, timeout: float) -> ComparedCopy: ...
 
-    async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates: ...
-
-    async def read_copied_authors(
-        self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float
-    ) -> CopiedAuthors: ...
+    async def list_copied_changes(
+        self, server: ServerRecord, counts: Counts, after: bytes | None, timeout: float
+    ) -> CopiedChanges: ...
 
     async def keep_in_copy(
         self, server: ServerRecord, key: tuple[str, str], version: int, updated_at: int, timeout: float

@@ -70,6 +70,22 @@ ROLES_BY_RIGHT: dict[str, frozenset[Role]] = {
     "manage servers": _SSO_ADMIN_ROLES,
 }
 
+# While the database has lost changes of an application, these would build on outdated data, or give it out.
+RIGHTS_STOPPED_BY_HOLD = frozenset(
+    {
+        "change configuration",
+        "read old versions",
+        "change application",
+        "change application users",
+        "manage mappings",
+        "manage own mapping",
+        "manage unit credentials",
+        "manage roles",
+        "export store",
+        "import store",
+    }
+)
+
 
 class Caller(msgspec.Struct, frozen=True, cache_hash=True):
     """The sender of a request. `principals` are the names under which the sender can have rights. A Unix user has `user:NAME`, and

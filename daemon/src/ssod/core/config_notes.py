@@ -22,13 +22,15 @@ class Expiry(NamedTuple):
 
 class ConfigNotes(msgspec.Struct, frozen=True, omit_defaults=True):
     """People have given the `dates`. `certificates` says when the first certificate in a value ends. `activated` names the
-    pending value that has last become current, by its `updated_at` (microseconds since 1970).
+    pending value that has last become current, by its `updated_at` (microseconds since 1970). If a repair has signed this
+    version anew because nobody had the newer one, `first_stamp` is its earlier stamp. A reader that has the newer one keeps it.
     """
 
     dates: dict[str, FieldDate] = {}
     certificates: dict[str, Seconds] = {}
     pending: Pending | None = None
     activated: int = 0
+    first_stamp: int = 0
 
     def only(self, fields: Collection[str]) -> "ConfigNotes":
         dates = {field: each for field, each in self.dates.items() if field in fields}

@@ -31,7 +31,6 @@ NEVER_WITHDRAWN = Withdrawal(0, False)
 ROLLED_BACK_RUNBOOK = "docs/runbooks/rolled-back.md"
 # A server has signed such a row, so somebody has put it back. A restore does that.
 PUT_BACK_CAUSES: frozenset[Cause] = frozenset({"withdrawn", "outdated"})
-LOST_CHANGES = f"changes of values or rights: see {ROLLED_BACK_RUNBOOK}"
 
 CAUSE_DESCRIPTIONS: dict[Cause, str] = {
     "unsigned": "no SSO server has signed it",

@@ -13,8 +13,6 @@ from ssod.core.snapshots import Counter, KeptSnapshot
 
 # A census counts in this many groups, so that new entries do not hide the loss of others.
 CENSUS_GROUPS = 32
-# In `Census.definitions` of a group that has lost values. No later change of an application explains that loss.
-_NO_EXCUSE = -1
 _NOUNS = {"application": "application", "config": "configuration", "mapping": "mapping"}
 
 Groups = Annotated[list[int], msgspec.Meta(min_length=CENSUS_GROUPS, max_length=CENSUS_GROUPS)]
@@ -29,8 +27,9 @@ class Census(msgspec.Struct, frozen=True):
     checksum: int
     missing: dict[str, int]
     lacking: Groups
-    definitions: Groups
     versions: Groups | None = None
+    # Release 0.5.0 requires this member.
+    definitions: Groups = msgspec.field(default_factory=lambda: [-1] * CENSUS_GROUPS)
 
 
 class Loss(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -63,7 +62,7 @@ class Checkpoint(msgspec.Struct, frozen=True):
 
 class CensusTaker:
     def __init__(self) -> None:
-        self._known, self._lacking, self._definitions, self._versions = ([0] * CENSUS_GROUPS for _unused in range(4))
+        self._known, self._lacking, self._versions = ([0] * CENSUS_GROUPS for _unused in range(3))
         self._missing = dict.fromkeys(_NOUNS, 0)
         self._checksum = 0
 
@@ -88,13 +87,11 @@ class CensusTaker:
         self._versions[hashed % CENSUS_GROUPS] += max(version, newest)
         self._checksum = (self._checksum + hashed // CENSUS_GROUPS) % (1 << 16)
         self._lacking[group] += max(0, lacking)
-        if kind == "application":
-            self._definitions[group] += max(version, newest)
         if not exists and kind in self._missing and _should_exist(kind, actions):
             self._missing[kind] += 1
 
     def finish(self) -> Census:
-        return Census(self._known, self._checksum, self._missing, self._lacking, self._definitions, self._versions)
+        return Census(self._known, self._checksum, self._missing, self._lacking, self._versions)
 
 
 def _should_exist(kind: str, actions: list[str]) -> bool:
@@ -136,7 +133,6 @@ def judge_census(
     baseline = msgspec.structs.replace(
         before,
         lacking=[old if lost else new for old, new, lost in zip(before.lacking, census.lacking, lacking, strict=True)],
-        definitions=[_NO_EXCUSE if lost else new for new, lost in zip(census.definitions, lacking, strict=True)],
     )
     return baseline, msgspec.structs.replace(
         loss, sentence=sentence, went_back=went_back, lost_history=unknown, lost_changes=changes
@@ -158,9 +154,8 @@ def _count_lost_changes(before: Census, now: Census, *, earlier: int) -> int:
 
 
 def _count_lacking(before: Census, now: Census) -> list[int]:
-    """The values that each group has lost. If an application was changed, ssod may have removed a field with its values."""
-    groups = zip(before.lacking, now.lacking, before.definitions, now.definitions, strict=True)
-    return [max(0, new - old) if defined in (_NO_EXCUSE, defined_now) else 0 for old, new, defined, defined_now in groups]
+    """The values that each group has lost. If ssod removes a field, it signs each entry again."""
+    return [max(0, new - old) for old, new in zip(before.lacking, now.lacking, strict=True)]
 
 
 def _describe_losses(before: Census, now: Census, unknown: int, lacking: int) -> Iterator[str]:

@@ -1,86 +1,80 @@
-"""Plans what `--newer-rows restore` writes into the database. It copies rows, and makes none newer, so the result is the same
-whenever the servers answer, and however often it runs.
+"""Plans what a repair does with one row whose changes the database has lost (docs/internals/adr/0025).
+
+Afterwards, the database's row has a stamp that is not below any lost one. So every server accepts it, whenever it returns.
 """
 
-from collections.abc import Collection, Sequence
-from typing import NamedTuple
+from collections.abc import Sequence
+from typing import Literal, NamedTuple
 
-from ssod.core.history import UNKNOWN_AUTHOR, Author, HistoryLimits, Origin
-from ssod.core.newest import Decisions, Known, RowState
-from ssod.core.rights import RowId, row_right
+from ssod.core.history import Author, Origin
+from ssod.core.lost_rows import Found, Loss, LossStatus, is_forked
+from ssod.core.pending import PENDING_SUFFIX
+from ssod.core.rights import RowId
+from ssod.core.row_states import RowState
+
+# What to do with the rows that a restored database lacks.
+NewerRowsChoice = Literal["keep", "restore", "discard"]
 
 
 class RowPlan(NamedTuple):
-    """What a repair writes back for one row, and what it leaves out.
+    """`current` is the row that counts afterwards: the database's, a lost one, or None. `older` are the lost rows that only enter
+    the history, oldest first.
 
-    Write the `steps` in this order, so that the last one is current. `newer` is the lost row that becomes current, and `older` are
-    those that enter the history. `unfit` ones stay lost, because the history would not keep them. `deletion` is a lost one, which
-    is only reported.
+    `verdict` says what has happened to the newest lost change:
+      restored  its row is current again
+      replaced  the database has a later change, which stays
+      undone    it was a deletion, and the entry exists
+      missing   no server has its row
+      given up  a person has chosen the database's row
     """
 
-    steps: Sequence[RowState] = ()
-    newer: RowState | None = None
+    verdict: Literal["restored", "replaced", "undone", "missing", "given up"]
+    current: RowState | None
     older: Sequence[RowState] = ()
-    unfit: Sequence[RowState] = ()
-    deletion: RowState | None = None
+    disables: bool = False
 
 
-def plan_row(known: Known, limits: HistoryLimits | None = None, fields: Collection[str] = ()) -> RowPlan:
-    """Plan which lost states of one row to write back, within the limits of the history.
-
-    `known` has what the database has, and the lost states of all servers. Without `limits`, only the newest row counts. `fields`
-    are those of the application. Removing another one from a row takes a version.
-    """
-    if not known.lost:
-        return RowPlan()
-    newest, current = max(known.states, key=lambda each: each.order), known.mirror
-    is_lost, exists = newest is not current, current is not None and current.row is not None
-    newer = newest if is_lost and newest.row is not None else None
-    deletion = newest if is_lost and newest.row is None and exists else None
-    older = sorted((each for each in known.lost if each.row is not None and each is not newer), key=lambda each: each.order)
-    if limits is None:
-        return RowPlan([newer] if newer else [], newer, deletion=deletion)
-    last = newer or (current if current is not None and exists else newest)
-    # The last step needs a version, unless it is a deletion. The database's row needs one if another row replaces it.
-    room = limits.versions - 1 - bool(newer and exists) if last.row is not None else limits.versions * bool(limits.days)
-    if newer is not None and not newer.fields.issubset(fields):
-        if limits.versions <= 1:
-            return RowPlan(unfit=[*older, newer])
-        room -= 1
-    room = max(0, room)
-    unfit, older = older[: max(0, len(older) - room)], older[max(0, len(older) - room) :]
-    return RowPlan([*older, last] if older or newer else [], newer, older, unfit, deletion)
+def plan_row(row: RowId, found: Found, losses: Sequence[Loss], choice: NewerRowsChoice) -> RowPlan:
+    """`losses` are the open and kept ones, oldest first."""
+    stored = found.stored if found.stored is not None and found.stored.row is not None else None
+    newest, is_mapping = losses[-1], row.table == "mapping"
+    disables = is_mapping and any(each.status == "open" and each.state.takes_away for each in losses)
+    if choice != "restore":
+        # The lost change may have taken the older account away.
+        return RowPlan("given up", stored, disables=disables or (is_mapping and find_account(newest.state) != find_account(stored)))
+    newer = [each.state for each in losses if each.state.row is not None and each.outranks(found.stored)]
+    if not newest.outranks(found.stored):
+        plan = RowPlan("replaced", stored, disables=disables or (is_mapping and is_forked(found, losses)))
+    elif newest.state.is_deletion and (stored is None or (row.table == "config" and row.key[1].endswith(PENDING_SUFFIX))):
+        plan = RowPlan("restored", None)
+    elif newest.state.row is None:
+        plan = RowPlan("undone" if newest.state.is_deletion else "missing", newer[-1] if newer else stored, disables=is_mapping)
+    else:  # if it was kept, nobody expects that it gives a right. If its user has disabled it, that user may enable it again
+        is_disabled = any(each.state.takes_away for each in losses[:-1]) or newest.status == "kept"
+        plan = RowPlan("restored", newest.state, disables=is_mapping and is_disabled)
+    return plan._replace(older=[each.state for each in losses if each.state.row is not None and each.state is not plan.current])
 
 
-def plan_application(row: RowId, known: Known, decisions: Decisions) -> RowPlan:
-    """Plan which lost definition of an application to write back.
-
-    Several applications may have had the name. The newest one returns, unless the database has another one that is not deleted. The
-    others are `unfit`.
-    """
-    current = known.mirror
-    plans = {
-        identity: plan_row(Known(current if current and current.identity == identity else None, _of(known.lost, identity)))
-        for identity in {each.identity for each in known.lost}
-    }
-    candidates = sorted((plan.newer for plan in plans.values() if plan.newer is not None), key=lambda each: each.order)
-    is_taken = current is not None and current.row is not None and not decisions.has_withdrawn(row_right(row), current.stamp)
-    fitting = [each for each in candidates if current is None or not is_taken or each.identity == current.identity]
-    newer = fitting[-1] if fitting else None
-    deletion = None if newer or current is None else plans.get(current.identity, RowPlan()).deletion
-    return RowPlan([newer] if newer else [], newer, unfit=[each for each in candidates if each is not newer], deletion=deletion)
+def find_account(state: RowState | None) -> str:
+    """The external account of a mapping, or "" without its row."""
+    return str(state.row.columns["external_id"]) if state is not None and state.row is not None else ""
 
 
-def _of(states: Sequence[RowState], identity: int | None) -> tuple[RowState, ...]:
-    return tuple(each for each in states if each.identity == identity)
+def decide_status(loss: Loss, choice: NewerRowsChoice) -> LossStatus:
+    """What a repair makes of a loss of an application, a configuration or a mapping."""
+    if (
+        choice == "discard"
+        or loss.state.is_deletion
+        or loss.is_disable_request
+        or (choice == "restore" and loss.state.row is not None)
+    ):
+        return "closed"
+    return "kept" if choice == "keep" else "missing"
 
 
 def find_author(state: RowState) -> Author:
-    """Return the author to record for a state that is written back.
-
-    The copy of an earlier release has no author, and neither has a grant. These get UNKNOWN_AUTHOR.
-    """
-    return state.author or UNKNOWN_AUTHOR._replace(origin=Origin(state.record.version, state.stamp))
+    """The author to record for a row that is written back."""
+    return state.author._replace(origin=Origin(state.version, state.stamp))
 
 
 def choose_version(own: int, highest: int, room: int) -> int:

@@ -64,9 +64,9 @@ class LocalServer:
         ledger = Path(config.server.state_directory) / LEDGER_FILE
         ledger_store = LedgerStore(node, ledger, disk, log.warning, revocation_list.set_ledger_revocations)
         self.clock_monitor = ClockMonitor(node, Path(config.server.state_directory) / "clock.json", disk, log.warning)
-        directory, has_file = Path(config.server.state_directory), database.dialect_name == "postgresql"
+        directory, is_remote = Path(config.server.state_directory), database.dialect_name == "postgresql"
         self.refusals = RefusalStore(node, database, directory, disk, log.warning)
-        self.copy = LocalCopy(node, directory, config.offline.max_age, resources.copy_executor, log.warning, has_file=has_file)
+        self.copy = LocalCopy(node, directory, config.offline.max_age, resources.copy_executor, log.warning, is_remote=is_remote)
         policy.use_copy(self.copy)
         self.context = ServiceContext(
             node=node,

@@ -47,6 +47,8 @@ SNAPSHOT_STATUS_INTERVAL = 15.0
 RENEWAL_CHECK_INTERVAL = 10.0
 # Seconds between two checks whether this server needs its local copy, or the keyring of a standby.
 OFFLINE_CHECK_INTERVAL = 1.0
+# Seconds between two checks of some lost changes, whether the database has them again.
+RETURNED_ROWS_INTERVAL = 2.0
 # Seconds between two checks whether a clock has jumped.
 CLOCK_CHECK_INTERVAL = 2.0
 
@@ -85,7 +87,8 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(SNAPSHOT_STATUS_INTERVAL, snapshots.monitor.try_refresh)
     yield repeat_forever(server.services.copy_follower.run)
     yield repeat_every(OFFLINE_CHECK_INTERVAL, server.services.offline.step)
-    yield repeat_forever(rights.follow_changes)
+    yield repeat_every(OFFLINE_CHECK_INTERVAL, server.services.offline.follow_master)
+    yield repeat_every(RETURNED_ROWS_INTERVAL, server.services.write_back.close_returned)
     yield repeat_every(RENEWAL_CHECK_INTERVAL, lambda: server.renewal_watch.check(log.warning))
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)
     yield repeat_every(MEMORY_CHECK_INTERVAL, check_memory)

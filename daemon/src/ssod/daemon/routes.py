@@ -91,7 +91,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         *ServerRoutes(context, ServerRepository(context.database)).routes(),
         *PeerKeyringRoutes(context, services.keyrings).routes(),
         *RepairRoutes(context, services.repair).routes(),
-        *LocalCopyRoutes(context, services.lender, services.copy_offers, services.row_confirmer).routes(),
+        *LocalCopyRoutes(context, services.lender, services.copy_follower, services.peer_changes, services.row_confirmer).routes(),
         *PeerStatusRoutes(context, services.peer_status).routes(),
         *TakeoverRoutes(services.pauses).routes(),
     ]

@@ -41,13 +41,11 @@ from ssod.history.service import HistoryService
 from ssod.local_copy.copy import LocalCopy
 from ssod.local_copy.follower import CopyFollower
 from ssod.local_copy.lending import KeyringLender
-from ssod.local_copy.offers import CopyOffers
 from ssod.local_copy.offline import OfflineService
+from ssod.local_copy.peer_changes import PeerChanges
 from ssod.local_copy.row_confirmer import RowConfirmer
 from ssod.local_copy.source import CopySource
 from ssod.local_copy.status import describe_local_copy
-from ssod.local_copy.write_back import WriteBackService
-from ssod.local_copy.write_back_repository import WriteBackRepository
 from ssod.mappings.credentials import CredentialService
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.service import MappingService
@@ -71,6 +69,8 @@ from ssod.status.metrics import Metrics
 from ssod.status.peer_status import PeerStatusCollector
 from ssod.unit_credentials.repository import UnitCredentialRepository
 from ssod.unit_credentials.service import UnitCredentialService
+from ssod.write_back.repository import WriteBackRepository
+from ssod.write_back.service import WriteBackService
 
 
 class Services:
@@ -127,20 +127,21 @@ class Services:
         self.exporter = StoreExporter(context, ExportRepository(database), environment)
         self.importer = StoreImporter(context, ImportRepository(database), self.encryption)
 
-        self.copy_follower, self.offline = CopyFollower(context, copy, CopySource(database)), OfflineService(context, copy)
-        self.lender, self.copy_offers = KeyringLender(context, copy), CopyOffers(copy, context.node.rights)
+        self.copy_follower = CopyFollower(context, copy, CopySource(database))
+        self.peer_changes = PeerChanges(context, copy, self.copy_follower)
+        self.offline, self.lender = OfflineService(context, copy, self.peer_changes), KeyringLender(context, copy)
         self.row_confirmer = RowConfirmer(context, copy)
         self.pending = PendingService(context, self.encryption, CopyCheck(context, self.row_confirmer, self.snapshots.monitor))
-        write_back = WriteBackService(context, self.copy_offers, WriteBackRepository(database))
+        self.write_back = WriteBackService(context, self.copy_follower, WriteBackRepository(database))
 
         self.secret = SecretService(context, environment, SecretRepository(database))
-        self.rotation = RotationService(context, environment, rotation, self.re_encryption_counter, re_encryptor)
+        self.rotation = RotationService(context, environment, rotation, self.re_encryption_counter, re_encryptor, self.write_back)
 
         self.eligibility = MasterEligibilityChecker(context, host_checks)
         self.mastership = MastershipService(context, MastershipRepository(database), self.eligibility)
         self.keyrings = KeyringService(context, self.mastership)
         self.repair = RepairService(
-            context, self.mastership, RepairRepository(database), rights, write_back, self.snapshots.accept_restore
+            context, self.mastership, RepairRepository(database), rights, self.write_back, self.snapshots.accept_restore
         )
         self_check = MasterSelfCheck(context, self.eligibility)
         self.auto_takeover = AutoTakeover(context, self.mastership, self.eligibility, self_check, takeovers)

@@ -53,8 +53,8 @@ def copy_rows(old: Connection, new: Connection) -> None:
 def read_in_batches(connection: Connection, table: Table) -> Iterator[Sequence[Row[Any]]]:
     """All rows of a table, with little memory. Values can be large, and an old version has all values of its entry."""
     queries, small = [(select(table), COPY_BATCH_ROWS)], COPY_BATCH_BYTES // COPY_BATCH_ROWS
-    if "envelope" in table.c:
-        size = func.coalesce(func.length(table.c.envelope), 0)
+    if (large := table.c.get("envelope", table.c.get("content"))) is not None:
+        size = func.coalesce(func.length(large), 0)
         queries = [(select(table).where(size <= small), COPY_BATCH_ROWS)]
         if (largest := connection.scalar(select(func.max(size))) or 0) > small:
             queries.append((select(table).where(size > small), max(1, COPY_BATCH_BYTES // largest)))

@@ -6,7 +6,7 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager, nullco
 from functools import partial
 from typing import Any
 
-from sqlalchemy import Engine, Executable, Row, event, func, select
+from sqlalchemy import Engine, Executable, Row, event, func, inspect, select
 from sqlalchemy.exc import DataError, DBAPIError, IntegrityError, OperationalError, SQLAlchemyError
 from sqlalchemy.pool import ConnectionPoolEntry
 
@@ -14,8 +14,10 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.ha.lease import DaemonInstance
 from ssod.core.ha.newer_database import PeerEpoch, outdated_database_error
 from ssod.core.ha.own_environment import foreign_database_error
+from ssod.core.row_states import Counts, lacks_changes
 from ssod.db import schema as t
 from ssod.db.abandoned_call import refuse_if_abandoned
+from ssod.db.change_records import read_counts
 from ssod.db.changes import TransactionChanges, collect_announced_changes
 from ssod.db.engine import DB_START_TIME_INFO_KEY, ONLY_READS_OPTION, skip_connection_ping
 from ssod.db.engine.connections import DbConnectionRegistry
@@ -29,6 +31,7 @@ from ssod.db.error_advice import (
     is_busy,
 )
 from ssod.db.response_times import ResponseTimes, Step
+from ssod.db.row_changes import RowChanges
 from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
@@ -188,10 +191,10 @@ class Database:
         """
         return self.transaction_on(self._read_engine)
 
-    def repeatable_read(self) -> AbstractContextManager[SigningConnection]:
-        """A transaction that sees the data of one moment, and blocks no writer."""
+    def repeatable_read(self, *, writes: bool = False) -> AbstractContextManager[SigningConnection]:
+        """A transaction that sees the data of one moment. Unless it `writes`, it blocks no writer."""
         is_postgresql = self.dialect_name == "postgresql"
-        options: dict[str, Any] = {"isolation_level": "REPEATABLE READ"} if is_postgresql else {ONLY_READS_OPTION: True}
+        options: dict[str, Any] = {"isolation_level": "REPEATABLE READ"} if is_postgresql else {ONLY_READS_OPTION: not writes}
         return self.transaction_on(self.engine.execution_options(**options))
 
     @contextmanager
@@ -225,11 +228,10 @@ class Database:
                     refuse_if_abandoned()
                     pending = collect_announced_changes(connection)
                     cancelled_waits = connection.info[_CANCELLED_WAITS_INFO_KEY] = list[str]()
-                    if self._may_be_replaced and self._own_environments():
-                        self.require_own_environment(connection.scalar(select(t.environment.c.id)))
-                    if (newer := self.newer) is not None:
-                        self._require_epoch(newer, connection.scalar(select(t.environment.c.epoch)) or 0)
+                    self._require_same_database(connection)
                     yield connection
+                    if signer.changes or signer.number is not None:
+                        RowChanges().send(connection)
                     if self.dialect_name == "postgresql":  # SQLite has locked its file, so no later change can overtake this one
                         refuse_if_abandoned()
                     # The commit can succeed even if its answer is lost, so pass on the changes and the withdrawals.
@@ -247,6 +249,8 @@ class Database:
                     signer.commit_withdrawals()
                 raise
             finally:
+                if not is_committing:
+                    signer.roll_back()
                 self._notify_subscribers(announced)
         except IntegrityError:  # another transaction has created or deleted the same row
             raise DuplicateRow("somebody else wrote this at the same moment", next_step="read it again and repeat it") from None
@@ -258,6 +262,19 @@ class Database:
             raise self._handle_failure(error) from None
         finally:
             del self._transaction_starts[token]
+
+    def _require_same_database(self, connection: SigningConnection) -> None:
+        if self._may_be_replaced and self._own_environments():
+            seen = self.rights.numbers.seen_last
+            self.require_own_environment(connection.scalar(select(t.environment.c.id)))
+            self._compare_counts(connection, seen)
+        if (newer := self.newer) is not None:
+            self._require_epoch(newer, connection.scalar(select(t.environment.c.epoch)) or 0)
+
+    def _compare_counts(self, connection: SigningConnection, seen: Counts) -> None:
+        """A dump of release 0.5.0 has no counts. Until `site.yml` has updated its schema, the servers must still start."""
+        if seen and lacks_changes(read_counts(connection, seen) if inspect(connection).has_table(t.writer.name) else {}, seen):
+            self.rights.note_behind()
 
     def _notify_subscribers(self, announced: TransactionChanges) -> None:
         if announced.changes:

@@ -15,22 +15,20 @@ from sqlalchemy import func, select
 from ssod.core.config_notes import NO_NOTES, ConfigNotes, plan_notes
 from ssod.core.field_dates import Dates, date_changes
 from ssod.core.generation import GenerationRule
-from ssod.core.history import ENTRY_NOUNS, Author, Changes, EntryKind, Origin, diff_fields
+from ssod.core.history import ENTRY_NOUNS, Author, Changes, EntryKind, diff_fields
 from ssod.core.mappings import mapping_problem, requires_unique_external_ids
-from ssod.core.newest import Record, RowState, SignedRow, newer_row_error
 from ssod.core.pending import TARGET_CHANGE
 from ssod.core.rights import RowId
-from ssod.core.write_back import choose_version
+from ssod.core.row_states import RowState
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, require_config_store, require_declared_fields
 from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change, announced_changes_of
 from ssod.db.clock import as_utc
 from ssod.db.config_notes import find_certificates, note_columns, read_current_notes
 from ssod.db.entries import ENTRY_TABLES, OpenedEntry, StoredEntry, entry_not_found_error, open_entry, value_table
-from ssod.db.history import EntryChange, EntryKey, HistoryWriter, NewestVersions, is_in_periods, read_periods, write_action
+from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, is_in_periods, read_periods, write_action
 from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
-from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import Columns, Envelopes, Plaintexts
 from ssod.db.write_basis import WriteBasis, read_write_basis
 from ssod.errors import ConfigDeleted, InvalidValue, StaleMasterSecret, VersionConflict
@@ -91,7 +89,7 @@ class EntryWrite:
 
 
 class WrittenEntry(NamedTuple):
-    """`attributes` names the other things that have changed. `state` is a configuration's new row, as a reader would find it."""
+    """`attributes` names the other things that have changed. `state` has the new row, as a reader would find it."""
 
     version: int
     changes: Changes
@@ -110,6 +108,7 @@ def write_entries(
 ) -> list[WrittenEntry]:
     """Store a new version of each entry. The transaction must have locked the environment.
 
+    Raises DatabaseRolledBack if an application is held.
     Raises StaleMasterSecret unless the new values are encrypted with the current secret (promise 6). Also raises
     ApplicationNotFound, VersionConflict, ConfigDeleted, RowNotTrusted, the NotFound of the kind, and InvalidValue if an application
     cannot have an entry.
@@ -122,14 +121,11 @@ def write_entries(
     if any(each.context.key_id not in (None, basis.current_key_id) for each in writes):
         raise StaleMasterSecret("the master secret was changed while these values were being encrypted", next_step="repeat it")
     live = applications.read_live(connection, basis.applications)
+    for key, stamp in basis.stamps.items():  # it may be that of a deletion, and the clock may have gone back since
+        connection.signer.sign_after(RowId(kind, key), stamp)
     if not connection.signer.is_copying:
         _require_fit(kind, writes, live)
-    newer = _recall(connection, kind, basis)
-    served = {key: each for key, each in newer.items() if kind == "config" and connection.signer.is_served(each)}
-    for each in writes:
-        key = each.application, each.name
-        refuse_to_hide_newer(connection.signer, RowId(kind, key), each.options, newer.get(key))
-    _require_expected_versions(connection, kind, writes, live, basis, served)
+    _require_expected_versions(connection, kind, writes, live, basis)
     for each in writes:
         if each.options.generate and (key := (each.application, each.name)) not in basis.entries:
             refuse_to_generate_if_deleted(connection, live[each.application], each.name, basis.newest[key])
@@ -137,25 +133,6 @@ def write_entries(
     written = [_add_write(history.with_author(each.context.author), kind, live[each.application], each, basis) for each in writes]
     history.rows.send(connection)
     return written
-
-
-def refuse_to_hide_newer(signer: RowSigner, row: RowId, options: WriteOptions, lost: RowState | None) -> None:
-    """`lost` is the result of `recall`. Raises RowNotTrusted if the write builds on the older state in the database."""
-    if lost is None:
-        return
-    # Whoever names a version has read it, and probably sends some of its values back.
-    has_read_older = row.table == "config" and options.if_version is not None and not signer.is_served(lost)
-    if options.builds_on_stored or (has_read_older and lost.stamp >= signer.decisions.generation):
-        raise newer_row_error(row)
-
-
-def _recall(connection: SigningConnection, kind: EntryKind, basis: WriteBasis) -> dict[EntryKey, RowState]:
-    """The newer states that the database has lost. While the environment is locked, nobody waits for the copy's disk in vain."""
-    signer = connection.signer
-    if not signer.may_have_newer({application for application, _unused in basis.newest}):
-        return {}
-    stored = {RowId(kind, key): basis.entries[key].row if key in basis.entries else None for key in basis.newest}
-    return {(row.key[0], row.key[1]): each for row, each in signer.recall(connection, ENTRY_TABLES[kind], stored).items()}
 
 
 def _add_write(
@@ -193,9 +170,7 @@ def _add_write(
         # A parallel request has generated or written the values.
         return WrittenEntry(stored.version, changes, as_utc(stored.row["updated_at"]))
 
-    current, lowest = stored.version if stored else 0, options.lowest
-    if not signer.is_copying:  # somebody may have restored the database to get its versions back
-        lowest = choose_version(lowest, max(current, *newest), application.history.versions // 2 - 1)
+    current = stored.version if stored else 0
     change = EntryChange(
         name=write.name,
         action=write_action(current, options.restored, undelete=options.is_undelete),
@@ -204,7 +179,7 @@ def _add_write(
         fields=[*changes.names, *attributes],
         removed=changes.removed,
         restored=options.restored,
-        lowest=lowest,
+        lowest=options.lowest,
     )
     version = history.record(application, kind, change, newest)
     row = {
@@ -218,21 +193,17 @@ def _add_write(
     else:
         row |= note_columns(notes, version)
     envelopes = {**kept, **write.envelopes}
-    row = signer.sign(table, row, stored.row if stored else None, envelopes, plaintexts)
+    is_partial = options.builds_on_stored or options.if_version not in {None, 0}  # its caller may send back what it has read
+    row = signer.sign(table, row, stored.row if stored else None, envelopes, plaintexts, is_partial=is_partial)
     rows.put(table.table, row)
-    state = None
-    if kind == "config":
-        record = Record(version, history.last_time)
-        author = context.author._replace(origin=context.author.origin or Origin(*record))
-        state = signer.remember_written(table.row_id(row), SignedRow(row, envelopes), application.created_at, record, author)
     values = value_table(kind)
     for name, envelope in write.envelopes.items():
         rows.put(values, {**key, "field": name, "key_id": context.key_id, "envelope": envelope})
     for name in stored.envelopes.keys() - kept.keys() - write.envelopes.keys() if stored else ():
         rows.delete(values, {**key, "field": name})
     rows.announce(Change(kind, write.application, write.name))
-    signer.transaction = announced_changes_of(history.connection).nonce
-    return WrittenEntry(version, changes, context.now, attributes, state, signer.transaction)
+    state, transaction = signer.changes.get(table.row_id(row)), announced_changes_of(history.connection).nonce
+    return WrittenEntry(version, changes, context.now, attributes, state, transaction)
 
 
 def _plan_notes(
@@ -271,9 +242,7 @@ def _require_expected_versions(
     writes: Sequence[EntryWrite],
     applications: Mapping[str, Application],
     basis: WriteBasis,
-    served: Mapping[EntryKey, RowState],
 ) -> None:
-    """A caller has read a `served` state, and not the stored one."""
     conflicts = []
     for each in writes:
         key, expected = (each.application, each.name), each.options.if_version
@@ -283,8 +252,6 @@ def _require_expected_versions(
         found = stored.version if stored else 0
         if stored is None and each.options.is_cas:
             found = _deleted_version(connection, applications[each.application], each, basis.newest[key])
-        if key in served and served[key].row is not None and each.options.restored is None:
-            found = served[key].record.version
         if expected not in (None, found):
             conflicts.append((each, f"is at version {found}, and version {expected} was expected"))
     if conflicts:
@@ -332,14 +299,6 @@ def delete_entries(
     table = ENTRY_TABLES[kind]
     history, basis = _begin(connection, kind, application, versions, author)
     numbers = {}
-    for key, newer in _recall(connection, kind, basis).items():
-        history.begin_after(newer.stamp)
-        is_served = kind == "config" and newer.row is not None and connection.signer.is_served(newer)
-        if is_served and key not in basis.entries and versions[key[1]] in (None, newer.record.version):
-            # Only local copies have it, and this record tells them that it is deleted.
-            numbers[key[1]] = number = max(newer.record.version, *basis.newest[key])
-            history.add_record(application.name, kind, EntryChange(name=key[1], action="delete"), number, number)
-            history.rows.announce(Change(kind, *key))
     for (_unused, name), stored in basis.entries.items():
         if versions[name] in (None, stored.version):
             content = open_entry(connection.signer, kind, application, stored).archived
@@ -361,24 +320,31 @@ def delete_fields(
     fields: Collection[str],
     author: Author,
 ) -> None:
-    """Each entry that has one of these fields gets a new version. Its signature stays valid without these values."""
-    table = ENTRY_TABLES[kind].table
+    """Each entry that has one of these fields gets a new version. In a repair, it keeps its stamp, so a lost change wins."""
+    table, signer = ENTRY_TABLES[kind], connection.signer
     history, basis = _begin(connection, kind, application, names, author)
     for (_unused, name), stored in basis.entries.items():
-        if removed := sorted(stored.envelopes.keys() & set(fields)):
-            content = open_entry(connection.signer, kind, application, stored).archived
-            change = EntryChange(
-                name=name, action="change", current=stored.version, content=content, fields=removed, removed=removed
-            )
-            # A rollback of the application may need the oldest version next.
-            version = history.record(application, kind, change, basis.newest[application.name, name], trim=False)
-            row = {column.name: stored.row[column.name] for column in table.c} | {"version": version}
-            if kind == "config":
-                row |= note_columns(read_current_notes(connection, stored.row).only(stored.envelopes.keys() - set(fields)), version)
-            history.rows.put(table, row)
-            for each in removed:
-                history.rows.delete(value_table(kind), _key_of(kind, stored) | {"field": each})
-            history.rows.announce(Change(kind, application.name))
+        if stored.envelopes.keys().isdisjoint(fields):
+            continue
+        opened, counted = open_entry(signer, kind, application, stored), signer.omit_removed_fields(table, *stored)
+        kept = {field: each for field, each in counted.items() if field not in fields}
+        removed = sorted(stored.envelopes.keys() - kept.keys())
+        change = EntryChange(
+            name=name, action="change", current=stored.version, content=opened.archived, fields=removed, removed=removed
+        )
+        # A rollback of the application may need the oldest version next.
+        version = history.record(application, kind, change, basis.newest[application.name, name], trim=False)
+        row = {column: stored.row[column] for column in table.column_names} | {"version": version}
+        if kind == "config":
+            row |= note_columns(read_current_notes(connection, stored.row).only(kept), version)
+        if not opened.is_rejected:
+            if signer.is_copying:
+                signer.copy_rows({RowId(kind, (application.name, name)): signer.read_stamp(table, row)})
+            row = signer.sign(table, row, stored.row, kept, opened.plaintexts, is_partial=True)
+        history.rows.put(table.table, row)
+        for each in removed:
+            history.rows.delete(value_table(kind), _key_of(kind, stored) | {"field": each})
+        history.rows.announce(Change(kind, application.name, name))
     history.rows.send(connection)
 
 

@@ -24,12 +24,14 @@ from ssod.core.history import (
     oldest_kept_version,
 )
 from ssod.core.namesakes import BEGINNING_ACTIONS, END_OF_TIME, Periods, find_periods
+from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs
 from ssod.db.clock import SQL_NOW_SECONDS, read_database_microseconds
 from ssod.db.records import Application
 from ssod.db.row_changes import RowChanges
 from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.signer import RowOrigin
 from ssod.errors import VersionConflict
 
 # An application, and the name of one of its entries.
@@ -176,10 +178,6 @@ class HistoryWriter:
         other._author = author
         return other
 
-    def begin_after(self, time: int) -> None:
-        """A deletion must be later than a lost row, even if the database's clock has gone back."""
-        self._times = itertools.count(max(self.next_time(), time + 1))
-
     def next_time(self) -> int:
         self.last_time = next(self._times)
         return self.last_time
@@ -191,6 +189,9 @@ class HistoryWriter:
         versions beyond the limits stay until the next change, or until the master removes them.
         """
         entry = application.name, kind, change.name
+        row = RowId(kind, (application.name,) if kind == "application" else (application.name, change.name))
+        is_cached = kind != "mapping" or application.flags.credential_cache
+        self.connection.signer.set_origin(row, RowOrigin(self._author, application.created_at, is_cached))
         replaced = change.current and number_of_current_version(change.current, *newest)
         number = _number_after(application.name, kind, change, replaced, newest)
         oldest = oldest_kept_version(limits_for(kind, application.history), number, 0 if change.action == "delete" else None)

@@ -162,7 +162,7 @@ class Application(NamedTuple):
     """`deleting` has the names of fields whose values are being deleted, or ALL_DATA_MARKER. Nobody can read these values any
     more. If the stored row has rights that do not count, they are left out here, and `rejected` says why. `created_at` tells this
     application from others with its name, so it is its identity. It is negative if no earlier one is known, whose old versions
-    its administrators must not read. Up to release 0.3.0, it was 0 then. With `is_lost`, only the local copy has the application.
+    its administrators must not read. Up to release 0.3.0, it was 0 then. With `is_lost`, the database has lost the application.
     """
 
     name: str
@@ -218,7 +218,7 @@ class AccessPolicy(NamedTuple):
     """The data for decisions about access. `members` has the principals of each environment-wide role, by the name of the role.
 
     `disabled_at` is when SSO was disabled, or None if it is enabled. `unchecked_members` are those whose signatures this server
-    cannot check. `stamps` has the time of each application's signature, by name.
+    cannot check. `stamps` has the time of each application's signature, and `holds` its number of open lost changes, by name.
     """
 
     applications: tuple[Application, ...]
@@ -227,6 +227,7 @@ class AccessPolicy(NamedTuple):
     revoked: tuple[Revocation, ...] = ()
     unchecked_members: dict[str, frozenset[str]] = {}  # noqa: RUF012  never modified
     stamps: dict[str, int] = {}  # noqa: RUF012  never modified
+    holds: dict[str, int] = {}  # noqa: RUF012  never modified
 
 
 class UnitCredential(NamedTuple):

@@ -7,11 +7,13 @@ from functools import cache
 from typing import Any, Literal, NamedTuple
 
 import msgspec
-from sqlalchemy import JSON, Column, Connection, Executable, LargeBinary, Table, bindparam, delete, insert
+from sqlalchemy import JSON, Column, Executable, LargeBinary, Table, bindparam, delete, insert
 from sqlalchemy.dialects import sqlite
 
 from ssod.db.bulk import postgresql_type
+from ssod.db.change_records import list_unsent_records
 from ssod.db.changes import NOTIFY_SQL, Change, announce_changes, prepare_notifications
+from ssod.db.signing.connection import SigningConnection
 
 
 class _Operation(NamedTuple):
@@ -48,7 +50,10 @@ class RowChanges:
     def announce(self, *changes: Change) -> None:
         self._changes += changes
 
-    def send(self, connection: Connection) -> None:
+    def send(self, connection: SigningConnection) -> None:
+        """This also records the rows that the transaction has signed or deleted. Raises DatabaseRolledBack."""
+        for table, record in list_unsent_records(connection):
+            self.put(table, record)
         rows, changes, self._rows, self._changes = self._rows, self._changes, defaultdict(list), []
         if connection.dialect.name != "postgresql":
             for operation, each in rows.items():

@@ -1,5 +1,7 @@
 """Describes the tables of the SSO database for SQLAlchemy. The migrations create them."""
 
+from typing import Any
+
 from sqlalchemy import (
     JSON,
     BigInteger,
@@ -22,7 +24,7 @@ from sqlalchemy import (
 )
 
 # The revision that this version of ssod uses: the newest file in migrations/versions.
-REVISION = "0015"
+REVISION = "0016"
 
 # db/signing/tables.py says what the column `signature` of a table covers.
 metadata = MetaData()
@@ -262,6 +264,48 @@ old_version = Table(
     Column("version", Integer, primary_key=True, autoincrement=False),
     Column("key_id", LargeBinary(16), index=True),
     Column("envelope", LargeBinary),
+)
+
+# Each running ssod writes under random ids. `commits` counts the transactions of one id (db/signing/numbers.py).
+writer = Table("writer", metadata, Column("id", String(32), primary_key=True), Column("commits", BigInteger, nullable=False))
+
+
+def _change_columns(name: str, *, is_stamp_in_key: bool) -> list[Column[Any] | Index]:
+    """The table of a signed row, its key, and the fields of a RowState (core/row_states.py). `key2` may be empty."""
+    return [
+        Column("kind", String(20), primary_key=True),
+        Column("key1", String(300), primary_key=True),
+        Column("key2", String(300), primary_key=True),
+        Column("stamp", BigInteger, primary_key=is_stamp_in_key, nullable=False, autoincrement=False),
+        Column("effect", String(20), nullable=False),
+        Column("application", String(128), nullable=False),
+        Column("writer", String(32), nullable=False),
+        Column("commit_number", BigInteger, nullable=False),
+        Column("version", Integer, nullable=False),
+        Column("value_count", Integer, nullable=False),
+        Column("caller", Text, nullable=False),
+        Column("server", String(253), nullable=False),
+        Index(f"ix_{name}_number", "writer", "commit_number", "kind", "key1", "key2"),
+    ]
+
+
+# The record of the last change of each signed row, also of a deleted one. The local copies follow these by their numbers.
+latest_change = Table("latest_change", metadata, *_change_columns("latest_change", is_stamp_in_key=False))
+
+# The changes that the database has lost, as servers have handed them in. core/lost_rows.py describes the columns (Loss). `content`
+# is the signed row with its encrypted values. The number is that of the transaction which has last written this row.
+lost_change = Table(
+    "lost_change",
+    metadata,
+    *_change_columns("lost_change", is_stamp_in_key=True),
+    Column("identity", BigInteger),
+    Column("content", LargeBinary),
+    Column("status", String(20), nullable=False),
+    Column("rank", BigInteger, nullable=False),
+    Column("tag", LargeBinary),
+    Column("went_back", Boolean, nullable=False),
+    Column("decided_at", BigInteger),
+    Index("ix_lost_change_status", "status", "application"),
 )
 
 # Single-use tickets that were redeemed, so that no server accepts them again.

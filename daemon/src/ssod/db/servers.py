@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping
 from datetime import datetime
-from typing import Any
 
 from sqlalchemy import insert, select, update
 
@@ -17,32 +16,34 @@ from ssod.db.records import ServerRecord, ServerReport
 from ssod.db.revocations import revoke_certificates
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import delete_signed_rows
-from ssod.db.signing.tables import SERVERS
+from ssod.db.signing.signer import RowSigner
+from ssod.db.signing.tables import SERVERS, Columns
 from ssod.errors import ServerIsMaster, ServerNotFound
 
 
-def server_from_row(connection: SigningConnection, row: Any) -> ServerRecord:
-    signer = connection.signer
-    verdict = signer.report(SERVERS, row._mapping, signer.inspect(SERVERS, row._mapping))
+def server_from_row(signer: RowSigner, row: Columns) -> ServerRecord:
+    verdict = signer.check(SERVERS, row)
     return ServerRecord(
-        row.name,
-        row.address,
-        row.may_become_master,
-        row.attached,
-        row.key_id,
-        row.sealed_key_id,
-        row.epoch,
-        row.version,
-        as_utc(row.last_seen) if row.last_seen else None,
-        row.audit_sequence,
-        row.audit_head,
-        as_utc(row.enrolled_at),
+        row["name"],
+        row["address"],
+        row["may_become_master"],
+        row["attached"],
+        row["key_id"],
+        row["sealed_key_id"],
+        row["epoch"],
+        row["version"],
+        as_utc(row["last_seen"]) if row["last_seen"] else None,
+        row["audit_sequence"],
+        row["audit_head"],
+        as_utc(row["enrolled_at"]),
         None if verdict.cause == "unchecked" else verdict.grants,
     )
 
 
 def read_servers(connection: SigningConnection) -> tuple[ServerRecord, ...]:
-    return tuple(server_from_row(connection, row) for row in connection.execute(select(t.server).order_by(t.server.c.name)))
+    return tuple(
+        server_from_row(connection.signer, row) for row in connection.execute(select(t.server).order_by("name")).mappings()
+    )
 
 
 class ServerRepository(Repository):
@@ -72,7 +73,7 @@ class ServerRepository(Repository):
                 signed = signer.sign(SERVERS, values | {"enrolled_at": old["enrolled_at"]}, old)
                 connection.execute(update(t.server).where(t.server.c.name == name).values(signed))
             announce_changes(connection, ENVIRONMENT_CHANGE)
-            return server_from_row(connection, connection.execute(query).one())
+            return server_from_row(signer, connection.execute(query).mappings().one())
 
     def remove(self, name: str, now: datetime, records: Mapping[LedgerRecord, bytes] | None = None) -> None:
         """Remove a server, revoke its certificates, and store the signed records. Raises ServerIsMaster, ServerNotFound."""

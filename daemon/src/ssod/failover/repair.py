@@ -9,21 +9,21 @@ from ssod.access.authorizer import Permit
 from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.ha.ledger import Ledger, sign_ledger_records
-from ssod.core.newest import NewerRowsChoice
 from ssod.core.rights import Withdrawal
-from ssod.core.withdrawal_keys import EndOfLosses, LastRepair, to_key
+from ssod.core.withdrawal_keys import LastRepair, to_key
+from ssod.core.write_back import NewerRowsChoice
 from ssod.db.clock import to_microseconds
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.records import BackupRecord, Environment, MasterKeyRecord
 from ssod.errors import DatabaseUnavailable
 from ssod.failover.mastership import MastershipService
 from ssod.failover.repair_repository import RepairPlan, RepairRepository
-from ssod.local_copy.write_back import WriteBackService
-from ssod.local_copy.write_back_repository import describe_row
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rights.repository import RightsRepository
 from ssod.schemas.local_copy import NewerRows
 from ssod.schemas.peers import DatabaseEpoch
+from ssod.write_back.batch import describe_row
+from ssod.write_back.service import WriteBackService
 
 # How long to wait until the other servers have read the repaired database (seconds).
 REPAIR_NOTICE_TIMEOUT = 2.0
@@ -78,7 +78,6 @@ class RepairService(ServiceBase):
         self._mastership = mastership
         self._repository = repository
         self._rights = rights
-        self._copy = context.copy
         self._copies = copies
         self._accept_restore = accept_restore
         self._environment = EnvironmentRepository(context.database)
@@ -101,20 +100,21 @@ class RepairService(ServiceBase):
         repairable = node.view.lost_changes.repairable_losses(node.keyring)
         if node.state.older_epoch is not None or node.health.has_removed_master:
             await self._mastership.activate(call, None, dry_run=dry_run)
-        elif repairable or newer_rows in {"restore", "discard"}:
+        elif repairable or newer_rows is not None:
             node.require_master()
-        elif (
-            newer_rows is None and not (dry_run or node.settings.may_become_master) and "outdated" in node.rights.problems.values()
-        ):
-            node.require_master()  # all servers would accept their outdated mappings, and a plain server cannot ask for their names
-        newer, rows, is_accepting = await self._write_back(permit, newer_rows, dry_run=dry_run)
+        has_rights = node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
+        if repairable and not dry_run:  # first, because the lost rows may need the secret of a lost rotation
+            await self._write_back_losses(permit)
+        newer, has_changed_rows = NewerRows(), False
+        if has_rights:
+            newer, has_changed_rows = await self._decide(permit, newer_rows, dry_run=dry_run)
+        rights = await self._repair_rights(permit, dry_run=dry_run) if has_rights else []
         if not dry_run:
-            await self._accept_restore()
+            await self._finish()
         lost = [each for each in node.view.lost_changes.loss_descriptions if not (dry_run and each in repairable)]
-        repaired = [*(each for each in repairable if each not in lost), *rows]
-        has_changed_rows = bool(newer.rows or newer.older or (newer.destroyed if newer_rows == "restore" else newer.skipped))
-        has_changed = bool(repaired) or is_accepting or (has_changed_rows and newer_rows in {"restore", "discard"})
-        return RepairResult(has_changed, repaired, lost, node.view.lost_changes.missing_key_ids(node.keyring), newer)
+        repaired = [*(each for each in repairable if each not in lost), *rights]
+        missing = node.view.lost_changes.missing_key_ids(node.keyring)
+        return RepairResult(bool(repaired) or has_changed_rows, repaired, lost, missing, newer)
 
     async def activate_and_repair(
         self, call: Call, expected_epoch: int | None, *, dry_run: bool, after_restore: bool = False
@@ -126,55 +126,36 @@ class RepairService(ServiceBase):
             return changed, replies  # the cluster has asked, and a person must learn of the rollback first
         repairable = self._node.view.lost_changes.repairable_losses(self._node.keyring)
         if repairable and not dry_run:
-            await self._write_back(permit, None, dry_run=False)
-        if (changed or repairable or after_restore) and not dry_run:
+            await self._write_back_losses(permit)
+            if self._node.keyring is not None and self._node.keyring.current.id not in self._node.pruned_key_ids:
+                await self._repair_rights(permit, dry_run=False)
+            await self._finish()
+        elif (changed or after_restore) and not dry_run:
             await self._accept_restore()
         return changed or bool(repairable), replies
 
-    async def _write_back(
-        self, permit: Permit, choice: NewerRowsChoice | None, *, dry_run: bool
-    ) -> tuple[NewerRows, list[str], bool]:
-        """Repair the environment and the rights. Returns what the local copies have, a phrase for each repaired row, and whether
-        the servers accept older rows afterwards.
-        """
+    async def _decide(self, permit: Permit, choice: NewerRowsChoice | None, *, dry_run: bool) -> tuple[NewerRows, bool]:
+        """Without a choice, this only reports what `restore` would do. Also returns whether the choice changes anything."""
         node = self._node
-        has_losses = bool(node.view.lost_changes.repairable_losses(node.keyring))
-        is_restoring = choice == "restore" and not dry_run
-        if is_restoring and has_losses:
-            await self._write_back_losses(permit)
-        highest_rank = 0
-        newer, rows, is_accepting = NewerRows(), [], False
-        has_rights = node.keyring is not None and node.keyring.current.id not in node.pruned_key_ids
-        if has_rights and node.settings.may_become_master:
-            # Before the servers accept the database, so that no program gets an older row that a copy can replace.
-            newer, highest_rank = await self._copies.run(permit, dry_run=not is_restoring)
-        if has_rights:
-            refused = [row for row, cause in node.rights.problems.items() if cause == "outdated"]
-            # The servers have listed their outdated applications and entries, if this one may ask them.
-            unlisted = [row for row in refused if not node.settings.may_become_master or row.table in {"server", "unit_credential"}]
-            newer = replace(
-                newer, outdated=[*newer.outdated, *(each for each in map(describe_row, unlisted) if each not in newer.rows)]
-            )
-            rows = await self._repair_rights(permit, dry_run=dry_run)
-            if choice is not None or self._may_go_back(newer, has_older_rows=bool(refused)):
-                is_accepting = bool(refused or newer.outdated)
-                if not dry_run:
-                    await self._settle(permit, highest_rank, choice, newer)
-        if has_losses and not dry_run and not is_restoring:
-            await self._write_back_losses(permit)
-        if (has_losses or has_rights) and not dry_run:
-            await self._policy.reload()
-            await self._notifier.notify_and_wait(sorted(node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
-        return newer, rows, is_accepting
+        # The other servers let only a standby make them compare.
+        silent = await self._copies.compare_copies() if node.settings.may_become_master else []
+        await self._policy.reload()
+        newer, has_changed = await self._copies.decide(permit, choice or "restore", dry_run=dry_run or choice is None)
+        # No copy has these rows. Only this server's memory knows that they are old.
+        remembered = [describe_row(row) for row, cause in node.rights.problems.items() if cause == "outdated"]
+        named = {*newer.rows, *newer.deleted, *newer.outdated}
+        newer = replace(
+            newer, silent_servers=silent, outdated=[*newer.outdated, *(each for each in remembered if each not in named)]
+        )
+        if choice is not None and not dry_run:
+            await self._publish_decision(permit, choice, remembered)
+        return newer, choice is not None and (has_changed or bool(remembered))
 
-    def _may_go_back(self, newer: NewerRows, *, has_older_rows: bool) -> bool:
-        """Without a decision, the servers accept older rows only if no copy has a newer one. A copy that nobody could ask may have
-        one. That must not keep a program waiting whose row this server refuses.
-        """
-        if newer.needs_decision or self._copy.has_newer_rows:
-            return False
-        has_asked_all = self._node.settings.may_become_master and not newer.silent_servers
-        return has_asked_all or has_older_rows or not self._copy.is_kept
+    async def _finish(self) -> None:
+        await self._policy.reload()
+        await self._notifier.notify_and_wait(sorted(self._node.view.enrolled), REPAIR_NOTICE_TIMEOUT)
+        if not self._node.rights.holds:
+            await self._accept_restore()
 
     async def _repair_rights(self, permit: Permit, *, dry_run: bool) -> list[str]:
         """Remove the withdrawn rights from the rows."""
@@ -183,20 +164,17 @@ class RepairService(ServiceBase):
         withdrawn = await self._executor(self._rights.repair, self._node.clock.now().utc, dry_run=dry_run)
         return list(map(_describe_withdrawal, withdrawn))
 
-    async def _settle(self, permit: Permit, highest_rank: int, choice: NewerRowsChoice | None, newer: NewerRows) -> None:
-        """Make all servers accept the database's rows, except where a copy has a newer value. `keep` and `discard` give up those
-        values too, and those of the clients. A server may have seen a newer row, so do this even if this one has noticed nothing.
+    async def _publish_decision(self, permit: Permit, choice: NewerRowsChoice, remembered: list[str]) -> None:
+        """Make all servers forget the rows that only their memory has. `keep` and `discard` also give up the values that only
+        clients have, so do this even if nothing is held.
         """
         node = self._node
-        for each in newer.outdated:  # afterwards, no server knows of them
+        for each in remembered:  # afterwards, no server knows of them
             permit.audit("accept older row", each)
         clocks = to_microseconds(node.utc_now()), await self._executor(self._repository.read_time)
-        time = 1 + max(node.rights.decisions.settled, highest_rank, *clocks)
-        may_keep_rows = choice == "keep" and (newer.needs_decision or newer.silent_servers or not node.settings.may_become_master)
+        time = 1 + max(node.rights.decisions.last_repair, node.ledger.repairs, *clocks)
         records = {to_key(LastRepair()): Withdrawal(time, False)}
-        if not may_keep_rows:
-            records[to_key(EndOfLosses())] = Withdrawal(time, False)
-        generation, discards = time * (choice in {"keep", "discard"}), time * (choice == "discard")
+        generation, discards = time * (choice != "restore"), time * (choice == "discard")
         await self._ledger_sync.publish(Ledger(node.ledger.environment, withdrawals=records, repairs=generation, discards=discards))
 
     async def _write_back_losses(self, permit: Permit) -> None:

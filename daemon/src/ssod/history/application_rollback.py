@@ -18,7 +18,6 @@ from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.durations import format_precise_timestamp
 from ssod.core.history import ENTRY_NOUNS, ChangeRecord, EntryKind
-from ssod.core.newest import newer_row_error
 from ssod.core.restore import (
     GAP_IN_HISTORY,
     LOST_IN_RESTORE,
@@ -28,7 +27,7 @@ from ssod.core.restore import (
     target_of_undelete,
     withhold_deleted_mapping,
 )
-from ssod.core.rights import RowId, Withdrawal
+from ssod.core.rights import Withdrawal
 from ssod.core.withdrawal_keys import RemovedField, to_key
 from ssod.db.clock import from_microseconds
 from ssod.db.records import Application, UnitCredential
@@ -96,11 +95,16 @@ class ApplicationRollback(ServiceBase):
         # Only environment-wide roles may touch a deleted application, or another one with the same name.
         is_own = stored is not None and not stored.deleting and time is not None and time >= stored.created_at
         is_own = is_own and (await self._executor(self._repository.read_periods, name)).include(time or 0)
-        permit = self._authorizer.authorize(call, "change configuration" if is_own else "change application", stored, audit="later")
+        right = "change configuration" if is_own else "change application"
+        permit = self._authorizer.authorize(call, right, stored, audit="later", may_be_held=True)
+        self._node.rights.require_not_held(name)
         self._node.keyring_for_decryption()  # without it, every version looks unreadable
-        decisions = self._node.rights.decisions
-        if decisions.find_loss(name) >= decisions.generation or await self._applications.is_outdated(name):
-            raise newer_row_error(RowId("application", (name,)))
+        if time is not None and (gap := await self._executor(self._repository.find_gap, name, time)):
+            before, after_gap = (format_precise_timestamp(from_microseconds(each)) for each in gap)
+            raise RollbackRefused(
+                f"a restore of the database has lost changes of application {name}, so nobody knows its state at that time",
+                next_step=f"choose {before} or earlier, or {after_gap} or later",
+            )
         records = await self._executor(self._repository.list_definition_changes, name)
         if stored is None and not records:
             raise ApplicationNotFound(f"there is no application {name!r}, and no history of one", next_step="see `ssoctl changes`")
@@ -120,7 +124,8 @@ class ApplicationRollback(ServiceBase):
         later = [each for each in records if each.at > time]
         version = later[0].replaced if later else None
         # The moment just before a record means the database's own state. It brings back an application that a repair has replaced.
-        if any(each.follows_loss for each in later) and later[0].at != time + 1:
+        may_be_lost = any(each.follows_loss for each in later) and later[0].at != time + 1
+        if may_be_lost and not await self._executor(self._repository.is_before_gap, name, time):
             _refuse_if_written_back(later)
             version, later = find_repaired_version(records, time), [each for each in later if each.made_at > time]
             if version is None:

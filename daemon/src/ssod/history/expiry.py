@@ -135,7 +135,8 @@ class HistoryExpiry(ServiceBase):
     async def expire_batch(self) -> None:
         self.pause = MIN_PASS_PAUSE_SECONDS
         # Without the keyring, the limits of a deleted application are unknown. After a rollback, people may need every version.
-        if self._node.mastership is not Mastership.ACTIVE or self._node.keyring is None or self._node.view.lost_changes.losses:
+        has_lost_changes = bool(self._node.view.lost_changes.losses) or self._node.rights.has_lost_changes
+        if self._node.mastership is not Mastership.ACTIVE or self._node.keyring is None or has_lost_changes:
             return
         started = self._node.clock.monotonic()
         try:

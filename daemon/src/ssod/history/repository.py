@@ -18,8 +18,8 @@ from ssod.core.history import (
     summarize_versions,
 )
 from ssod.core.limits import MAX_HISTORY_VERSIONS
+from ssod.core.lost_rows import HINT_DISCARD
 from ssod.core.namesakes import ALL_TIMES, END_OF_TIME, Periods, select_own_versions
-from ssod.core.newest import Known, choose, newer_row_error
 from ssod.core.pending import PENDING_SUFFIX
 from ssod.core.rights import RowId
 from ssod.core.value_copies import VersionDigests
@@ -32,10 +32,11 @@ from ssod.db.database import Repository
 from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries
 from ssod.db.entry_writer import delete_entries
 from ssod.db.history import EntryChange, EntryKey, HistoryWriter, is_in_periods, read_newest_versions, read_periods, record_from_row
+from ssod.db.lost_changes import read_found
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application, UnitCredential
 from ssod.db.signing.connection import SigningConnection
-from ssod.errors import Rejected, VersionConflict
+from ssod.errors import Rejected, RollbackRefused, VersionConflict
 
 _H, _OLD = t.history.c, t.old_version.c
 
@@ -85,9 +86,7 @@ def read_old_version(connection: SigningConnection, entry: Entry, version: int) 
 
 def is_destroyed(connection: SigningConnection, entry: Entry, content: VersionContent | None) -> bool:
     """Whether a restore has brought back this old version, which somebody has destroyed."""
-    if entry.kind != "config" or content is None:
-        return False
-    return connection.signer.decisions.has_withdrawn(entry.name_version(content), connection.signer.decisions.discarded_before)
+    return content is not None and connection.signer.decisions.has_withdrawn(entry.name_version(content), 0)
 
 
 def read_old_definition(connection: SigningConnection, name: str, version: int) -> OldDefinition | None:
@@ -192,17 +191,13 @@ class HistoryRepository(Repository):
         query = select(_OLD.name).filter_by(application=application, kind="config").where(~is_live, is_recent).distinct()
         return sorted(row.name for row in self._database.fetch_all(query))
 
-    def require_nothing_lost(self, application: Application, entry: Entry, *, even_if_decided: bool) -> None:
-        """Raises RowNotTrusted if readers get a state that the history lacks. With `even_if_decided`, also if a copy keeps one."""
-        signer, row = self._database.new_signer(), RowId(entry.kind, entry.key)
-        if entry.kind != "config" or not signer.may_have_newer([application.name]):
-            return
-        known = signer.lost_rows.find(None, ENTRY_TABLES[entry.kind], {row: 0}).get(row, Known())
-        generation, unknown = signer.decisions.generation, signer.decisions.find_unknown_loss(row, known.lost)
-        served = choose(known, signer.decisions, application.identity)
-        is_kept = bool(unknown) or any(each.row is not None and each.identity == application.identity for each in known.lost)
-        if (served is not None and served is not known.mirror) or unknown >= generation or (even_if_decided and is_kept):
-            raise newer_row_error(row)
+    def require_nothing_kept(self, entry: Entry) -> None:
+        """Raises RollbackRefused if a repair has kept a lost row of this entry. A `destroy` would miss its values."""
+        row = RowId(entry.kind, entry.key)
+        with self._database.read_only_connection() as connection:
+            losses = read_found(connection, ENTRY_TABLES[entry.kind], [row])[row].losses
+        if any(each.state.row is not None for each in losses):
+            raise RollbackRefused(f"a repair has kept a version of {entry} that its history does not show", next_step=HINT_DISCARD)
 
     def mark_old_versions(self, entry: Entry, action: Action, versions: Collection[int], author: Author) -> None:
         """Record that old versions are deleted, or undeleted. Leaves out those that are not stored."""
@@ -219,9 +214,10 @@ class HistoryRepository(Repository):
             application, current = read_live_application(connection, entry.application), read_current_version(connection, entry)
             if current in versions and not include_current:
                 raise VersionConflict(f"{entry} was undeleted meanwhile", next_step="look at its history")
-            if entry.kind == "config":
-                _withdraw_versions(connection, application, entry, versions)
-            return destroy_versions(connection, application, entry, versions, author)
+            _withdraw_versions(connection, application, entry, versions)
+            destroyed = destroy_versions(connection, application, entry, versions, author)
+            _withdraw_entry_if_empty(connection, application, entry)
+            return destroyed
 
 
 def _withdraw_versions(connection: SigningConnection, application: Application, entry: Entry, versions: Collection[int]) -> None:
@@ -232,9 +228,18 @@ def _withdraw_versions(connection: SigningConnection, application: Application, 
     for number, content in read_all_versions(connection, application, entry):
         if content is not None:
             (destroyed if number in versions else kept).add(to_key(entry.name_version(content)))
-    # The time must not be before the rank of a version, and the last change of the entry is after all of them.
+    # The time must not be before the generation, even if a clock has gone back.
     changed_at = connection.scalar(select(func.max(_H.at + 0)).where(entry.in_table(t.history))) or 0
     signer.withdraw(destroyed - kept, max(changed_at, signer.decisions.generation))
+
+
+def _withdraw_entry_if_empty(connection: SigningConnection, application: Application, entry: Entry) -> None:
+    """A dump may have versions that had left the history before somebody destroyed the others."""
+    row = RowId(entry.kind, entry.key)
+    if next(read_all_versions(connection, application, entry), None) is None:
+        deletion = read_found(connection, ENTRY_TABLES[entry.kind], [row])[row].stored
+        if deletion is not None:
+            connection.signer.destroy_entry(DestroyedVersion(*entry.key, application.created_at), deletion.stamp)
 
 
 def destroy_versions(

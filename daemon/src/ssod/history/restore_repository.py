@@ -40,6 +40,7 @@ from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries,
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, write_entries
 from ssod.db.grant_writer import grant_from_row
 from ssod.db.history import FOLLOWS_LOSS, is_in_periods, read_newest_versions, read_periods, record_from_row
+from ssod.db.lost_reads import require_nothing_lost
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
@@ -75,6 +76,19 @@ def _read_records(
     return {name: sorted(each, key=lambda record: record.at) for name, each in records.items()}
 
 
+def _read_next_gap(connection: Connection, application: str, time: int) -> tuple[int, int] | None:
+    """The valid times around the lost changes about which somebody has decided after this time."""
+    lost = t.lost_change.c
+    query = select(func.min(lost.stamp), func.max(lost.decided_at))  # the gaps of two restores may follow each other
+    first, last = connection.execute(query.where(lost.application == application, lost.went_back, lost.decided_at > time)).one()
+    return None if first is None else (connection.scalar(select(func.max(_H.at)).where(_H.at < first)) or 0, last)
+
+
+def _is_before_gap(connection: Connection, application: str, time: int) -> bool:
+    """Whether a restored dump has this time. Then its history is right, however many later versions are lost."""
+    return (gap := _read_next_gap(connection, application, time)) is not None and time <= gap[0]
+
+
 def _read_changes_since(
     connection: Connection, application: str, kind: EntryKind, time: int, names: ColumnElement[bool], limit: int
 ) -> list[ChangesSince]:
@@ -96,6 +110,8 @@ def _read_changes_since(
     records = {(row.name, row.at): record_from_row(row) for row in rows if (row.application, row.kind) == (application, kind)}
     is_own = is_in_periods(read_periods(connection, application, time))
     with_loss = _read_records(connection, application, kind, [each.name for each in entries if each.has_loss], is_own)
+    if with_loss and _is_before_gap(connection, application, time):
+        with_loss = {}
     return [
         ChangesSince(records[name, first], records[name, last], action, version, bool(by_user), with_loss.get(name, ()))
         for name, first, last, action, version, by_user, _unused in entries
@@ -107,6 +123,16 @@ class RestoreRepository(Repository):
     def list_definition_changes(self, application: str) -> list[ChangeRecord]:
         rows = self._database.fetch_all(select(t.history).filter_by(application=application, kind="application", name=application))
         return sorted(map(record_from_row, rows), key=lambda each: (each.version, each.at))
+
+    def find_gap(self, application: str, time: int) -> tuple[int, int] | None:
+        """If a restore has lost changes of the application, and nobody knows its state at this time: the valid times around it."""
+        with self._database.read_only_connection() as connection:
+            gap = _read_next_gap(connection, application, time)
+        return gap if gap is not None and time > gap[0] else None
+
+    def is_before_gap(self, application: str, time: int) -> bool:
+        with self._database.read_only_connection() as connection:
+            return _is_before_gap(connection, application, time)
 
     def read_periods(self, application: str) -> Periods:
         with self._database.read_only_connection() as connection:
@@ -255,8 +281,10 @@ def _plan_steps(
         same_version = [name for name in names if wanted[name] == version]
         envelopes |= dict(connection.execute(where_any_of(connection, query, _OLD.name, same_version)).all())
     live = {} if is_empty else read_entries(connection, kind, application.name, names)
-    stored = {RowId(kind, (application.name, name)): live[name].row if name in live else None for name in names}
-    connection.signer.recall(connection, ENTRY_TABLES[kind], stored)
+    if not is_empty:
+        require_nothing_lost(
+            connection, ENTRY_TABLES[kind], {RowId(kind, (application.name, name)): live.get(name) for name in names}
+        )
     newest = read_newest_versions(connection, kind, [(application.name, name) for name in names])
     activated = _read_last_activations(connection, application.name, names) if kind == "config" else {}
     records = _read_records(connection, application.name, kind, names if destination.removed_at else ())

@@ -84,10 +84,8 @@ class HistoryService(ServiceBase):
         application = await self._policy.load_application(entry.application)
         return self._authorizer.authorize(call, right, application, audit="later"), application
 
-    async def _authorize_change(self, call: Call, entry: Entry, *, destroys: bool = False) -> tuple[Permit, Application]:
-        permit, application = await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
-        await self._executor(self._repository.require_nothing_lost, application, entry, even_if_decided=destroys)
-        return permit, application
+    async def _authorize_change(self, call: Call, entry: Entry) -> tuple[Permit, Application]:
+        return await self._authorize(call, entry, _RIGHT_TO_CHANGE[entry.kind])
 
     async def _visible_periods(self, permit: Permit, application: Application | None) -> Periods:
         """Only environment-wide roles see the history of another application with the same name."""
@@ -101,6 +99,7 @@ class HistoryService(ServiceBase):
         for spelling in dict.fromkeys((entry, entry._replace(name=normalize_principal(entry.name)))):
             if versions := await self._executor(self._repository.list_versions, application, spelling, periods):
                 return EntryHistory(application, spelling, versions)
+        self._node.rights.require_not_held(application.name)  # the database may have lost the entry
         if entry.kind == "config":
             raise config_not_found_error(entry.application, entry.name)
         raise MappingNotFound(
@@ -283,7 +282,8 @@ class HistoryService(ServiceBase):
         `like_openbao`, it deletes the entry for the former, and ignores the latter. It then also destroys the copies in ended
         pending values, which OpenBao lacks. Without it, it refuses to leave a destroyed value in another old version.
         """
-        permit, application = await self._authorize_change(call, entry, destroys=True)
+        permit, application = await self._authorize_change(call, entry)
+        await self._executor(self._repository.require_nothing_kept, entry)
         history = await self._read(permit, application, entry)
         entry, stored = (
             history.entry,

@@ -1,60 +1,69 @@
-"""Turns the local copy of another release into one of this release. It may have rows that exist nowhere else."""
+"""Turns the local copy of an earlier release into one of this release. It may have rows that exist nowhere else."""
 
 import sqlite3
-from contextlib import closing
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
+from sqlalchemy import Connection, create_engine, inspect
+from sqlalchemy.exc import DBAPIError
 
-from ssod.core.newest import FIRST_GENERATION, Known, Record, RowState
+from ssod.core.copy_notes import Note
+from ssod.core.decisions import Decisions
+from ssod.core.ha.ledger import Ledger
+from ssod.core.history import UNKNOWN_AUTHOR, Author
+from ssod.core.lost_rows import Loss
 from ssod.core.rights import RowId
-from ssod.db.signing import tables
-from ssod.db.signing.tables import SIGNED_TABLES
-from ssod.local_copy.file import COPY_FILE_PATTERN, COPY_FORMAT, UNREAD, CopyFile, Entry, Header
-from ssod.local_copy.rows import decode_row, group_by_table
-from ssod.local_copy.updates import load_batch
+from ssod.core.row_states import RowState, SignedRow
+from ssod.db.change_records import to_row_id
+from ssod.db.signing.tables import COPIED_TABLES, SIGNED_TABLES
+from ssod.db.signing.whole_rows import fit_row, read_signed_rows
+from ssod.local_copy.file import COPY_FILE_PATTERN, COPY_FORMAT, CopyFile, Header
 from ssod.system.disk import sync_name
 
-FORMAT_1 = "holdfast local copy 1"
+FORMAT_1, FORMAT_2 = "holdfast local copy 1", "holdfast local copy 2"
+ROWS_PER_SAVE = 50
 
-# Format 1 has no identities: all entries belong to the application in the same file. The ledger has the deletions of rights.
-_NOTES_OF_FORMAT_1_SQL = """
-    INSERT INTO copy_note (name, first, second, is_stale, fingerprint, has_row, has_lost, lost_stamp, stamp, rank, identity, version, at)
-    SELECT name, first, second, state = 'stale', x'', has_row, 0, 0,
-      CASE WHEN has_row THEN newest WHEN name IN ('application', 'config', 'mapping') THEN deleted_at ELSE 0 END, 0,
-      (SELECT identity FROM owner WHERE owner.name = CASE
-        WHEN n.name IN ('application', 'config', 'mapping') THEN n.first
-        WHEN n.name = 'unit_credential' THEN (SELECT application FROM main.unit_credential WHERE unit = first AND credential = second)
-      END),
-      coalesce(CASE n.name
-        WHEN 'application' THEN (SELECT version FROM main.application AS r WHERE r.name = first)
-        WHEN 'config' THEN (SELECT version FROM main.config AS r WHERE r.application = first AND r.name = second)
-        WHEN 'mapping' THEN (SELECT version FROM main.mapping AS r WHERE r.application = first AND r.principal = second)
-      END, 0), 0
-    FROM earlier.copy_note AS n
-"""
+# For each format: its notes, and the states that the database has lost. `rank` says when the database last had such a state.
+# Format 1 has no identities, because all entries belong to the application in the same file.
+_NOTES_SQL = {
+    FORMAT_1: "SELECT first, second, state = 'stale' AS is_stale, CASE WHEN has_row THEN newest ELSE deleted_at END AS stamp,"
+    " NULL AS identity, 0 AS at FROM copy_note WHERE name = ?",
+    FORMAT_2: "SELECT first, second, is_stale, stamp, identity, at FROM copy_note WHERE name = ?",
+}
+_LOST_SQL = {
+    FORMAT_1: "SELECT kept AS content, kept_at AS stamp, CASE state WHEN 'current' THEN 0 ELSE kept_at END AS rank, NULL AS identity,"
+    " 0 AS at, state != 'stale' AS is_lost FROM copy_note WHERE name = ? AND first = ? AND second = ? AND kept IS NOT NULL",
+    FORMAT_2: "SELECT content, stamp, rank, identity, at, is_lost FROM copy_lost WHERE name = ? AND first = ? AND second = ?",
+}
+_AUTHORS_SQL = "SELECT authors FROM copy_authors WHERE name = ? AND first = ? AND second = ?"
 
 
-def convert_earlier_file(path: Path, environment: str, server: str) -> bool:
+def convert_earlier_file(path: Path, ledger: Ledger, server: str) -> bool:
     """Make the file `path` from the newest other copy of this server. Returns whether there was one. The other file stays."""
     others = [each for each in path.parent.glob(COPY_FILE_PATTERN.format("*")) if each != path]
     for earlier in sorted(others, key=lambda each: each.stat().st_mtime_ns, reverse=True):
-        new = CopyFile(path.with_name(f"{path.name}.new"))
+        new, engine = CopyFile(path.with_name(f"{path.name}.new")), create_engine(f"sqlite:///{earlier}")
         try:
-            header = _read_header(earlier)
-            if (header.environment, header.server) != (environment, server) or header.format not in {FORMAT_1, COPY_FORMAT}:
-                continue
-            _convert(earlier, header, new)
+            with engine.connect() as old:
+                header = msgspec.json.decode(old.exec_driver_sql("SELECT document FROM copy_header").scalar() or b"", type=Header)
+                if (header.environment, header.server) != (ledger.environment, server) or header.format not in _NOTES_SQL:
+                    continue
+                new.create(replace(header, format=COPY_FORMAT))
+                for notes in _EarlierCopy(old, header.format, ledger).read_notes():
+                    new.save(notes)
             new.close()
             CopyFile(path).destroy()
             new.path.replace(path)
             sync_name(path)
             return True
-        except (sqlite3.DatabaseError, msgspec.DecodeError, LookupError) as error:
-            if is_disk_error(error):
+        except (DBAPIError, sqlite3.DatabaseError, msgspec.DecodeError, LookupError) as error:
+            if is_disk_error(error.orig if isinstance(error, DBAPIError) and error.orig else error):
                 raise
         finally:
+            engine.dispose()
             new.destroy()
     return False
 
@@ -66,69 +75,59 @@ def is_disk_error(error: BaseException) -> bool:
     return isinstance(error, OSError) or (code & 0xFF in codes and code != sqlite3.SQLITE_READONLY_DBMOVED)
 
 
-def _read_header(path: Path) -> Header:
-    with closing(sqlite3.connect(path)) as connection:
-        return msgspec.json.decode(connection.execute("SELECT document FROM copy_header").fetchall()[0][0], type=Header)
+class _EarlierCopy:
+    def __init__(self, connection: Connection, format_name: str, ledger: Ledger) -> None:
+        self._connection = connection
+        self._format = format_name
+        self._ledger = ledger
+        self._settled = max(ledger.repairs, Decisions(ledger.repairs, ledger.withdrawals).last_repair)
+        self._has_authors = inspect(connection).has_table("copy_authors")
+        self._identities: dict[str, int] = {}
 
+    def read_notes(self) -> Iterator[dict[RowId, Note]]:
+        for table in COPIED_TABLES:  # applications come before their data
+            for page in self._connection.exec_driver_sql(_NOTES_SQL[self._format], (table.name,)).partitions(ROWS_PER_SAVE):
+                found = {to_row_id(table.name, each.first, each.second): each for each in page}
+                rows = read_signed_rows(self._connection, table, found)
+                yield {row: self._convert_note(row, each, rows.get(row)) for row, each in found.items()}
 
-def _convert(earlier: Path, header: Header, new: CopyFile) -> None:
-    new.create(replace(header, format=COPY_FORMAT))
-    new.close()
-    with closing(sqlite3.connect(new.path)) as connection, connection:  # pylint: disable=confusing-with-statement
-        connection.execute("ATTACH ? AS earlier", (str(earlier),))
-        names = [name for (name,) in connection.execute("SELECT name FROM main.sqlite_master WHERE type = 'table'")]
-        for name in set(names) - {"copy_header", *(["copy_note"] if header.format == FORMAT_1 else [])}:
-            ours, theirs = (
-                {each[1] for each in connection.execute(f"PRAGMA {db}.table_info({name})")} for db in ("main", "earlier")
-            )
-            if columns := ", ".join(ours & theirs):
-                connection.execute(f"INSERT INTO main.{name} ({columns}) SELECT {columns} FROM earlier.{name}")  # noqa: S608  our own tables
-        kept = _convert_notes(connection) if header.format == FORMAT_1 else {}
-        ahead = _list_ahead(connection) if header.format == FORMAT_1 else set()
-    for table, rows in group_by_table({*kept, *ahead}):
-        while rows:
-            entries = {row: each or Entry() for row, each in load_batch(new, table, rows[:1000]).items()}
-            new.save(table, {row: _with_lost(row, each, kept.get(row), is_ahead=row in ahead) for row, each in entries.items()})
-            del rows[: len(entries)]
+    def _convert_note(self, row: RowId, note: Any, signed: SignedRow | None) -> Note:
+        key = row.table, note.first, note.second
+        encoded = self._connection.exec_driver_sql(_AUTHORS_SQL, key).scalar() if self._has_authors else None
+        authors = msgspec.json.decode(encoded or b"{}", type=dict[int, Author])
+        states = [self._to_state(row, note, signed, authors)] if signed or note.stamp else []
+        losses = []
+        for each in self._connection.exec_driver_sql(_LOST_SQL[self._format], key).all():
+            content = each.content and msgspec.json.decode(each.content, type=tuple[dict[str, Any], dict[str, bytes]])
+            state = self._to_state(row, each, fit_row(SIGNED_TABLES[row.table], *content) if content else None, authors)
+            has_value = state.row is not None and row.table in {"application", "config"}
+            if each.rank >= max(1, self._ledger.repairs if has_value else self._settled):
+                states.append(state)
+                losses += [Loss(state)] if each.is_lost and state.row is not None else []
+            elif has_value and each.rank >= self._ledger.discards:
+                losses.append(Loss(state, "kept"))
+        return self._to_note(states, losses, is_stale=bool(note.is_stale))
 
+    @staticmethod
+    def _to_note(states: Sequence[RowState], losses: Sequence[Loss], *, is_stale: bool) -> Note:
+        newest = max(states, key=lambda each: each.order, default=None)
+        return Note(newest, is_followed=True, is_stale=is_stale, losses=tuple(each for each in losses if each.state is not newest))
 
-def _with_lost(row: RowId, entry: Entry, kept: RowState | None, *, is_ahead: bool) -> Entry:
-    mirror, lost = entry.known.mirror, [kept] if kept is not None else []
-    if is_ahead and mirror is not None and row.table not in {tables.SSO_SWITCH.name, tables.SERVERS.name}:
-        return Entry(Known(None, (*lost, mirror._replace(is_lost=True))), UNREAD, entry.is_stale)
-    return Entry(Known(mirror, tuple(lost)), UNREAD, entry.is_stale)
-
-
-def _row_id(name: str, first: str, second: str) -> RowId:
-    return RowId(name, (first, second)[: len(SIGNED_TABLES[name].key_columns)])
-
-
-def _list_ahead(connection: sqlite3.Connection) -> set[RowId]:
-    return {
-        _row_id(*each) for each in connection.execute("SELECT name, first, second FROM earlier.copy_note WHERE state = 'ahead'")
-    }
-
-
-def _convert_notes(connection: sqlite3.Connection) -> dict[RowId, RowState]:
-    """Fill the new table of notes from that of format 1, and return the rows that format 1 has set aside."""
-    query = "SELECT name, first, second, state, kept, kept_at FROM earlier.copy_note WHERE kept IS NOT NULL"
-    kept = [
-        (_row_id(name, first, second), state, decode_row(SIGNED_TABLES[name], row), stamp)
-        for name, first, second, state, row, stamp in connection.execute(query)
-    ]
-    owners = {
-        row.key[0]: each.columns["created_at"] or 0 for row, _unused, each, _unused in kept if row.table == tables.APPLICATIONS.name
-    }
-    owners |= dict(connection.execute("SELECT name, coalesce(created_at, 0) FROM main.application"))
-    connection.execute("CREATE TEMP TABLE owner (name TEXT PRIMARY KEY, identity INTEGER)")
-    connection.executemany("INSERT INTO owner VALUES (?, ?)", owners.items())
-    connection.execute(_NOTES_OF_FORMAT_1_SQL)
-    states = {}
-    for row, state, each, stamp in kept:
-        identity = (
-            each.columns["created_at"] or 0 if "created_at" in each.columns else owners.get(each.columns.get("application", ""))
+    def _to_state(self, row: RowId, columns: Any, signed: SignedRow | None, authors: Mapping[int, Author]) -> RowState:
+        table = SIGNED_TABLES[row.table]
+        if signed is None:
+            return RowState(columns.stamp, "deleted", row.key[0] if row.table in {"application", "config", "mapping"} else "")
+        application = table.application_of(signed.columns)
+        if row.table == "application":
+            self._identities.setdefault(application, signed.columns["created_at"] or 0)
+        own = (signed.columns["created_at"] or 0) if row.table == "application" else self._identities.get(application)
+        return RowState(
+            stamp=columns.stamp,
+            effect=table.effect_of(signed.columns, "whole"),
+            application=application,
+            version=0 if row.table == "server" else signed.columns.get("version") or 0,
+            value_count=len(signed.values),
+            author=authors.get(columns.at, UNKNOWN_AUTHOR)._replace(origin=None),
+            identity=own if columns.identity is None else columns.identity,
+            row=signed,
         )
-        # A current note means that somebody has accepted the database's row.
-        rank = FIRST_GENERATION - 1 if state == "current" else stamp
-        states[row] = RowState(stamp, rank, identity, Record(each.columns.get("version") or 0), each, is_lost=state != "stale")
-    return states

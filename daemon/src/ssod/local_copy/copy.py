@@ -1,7 +1,7 @@
-"""A server's local copy, as the event loop uses it: says whether it may be used, and lets the repositories read it."""
+"""A server's local copy, as the event loop uses it: says whether it may be used, and lets readers use it without the database."""
 
 import sqlite3
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -12,23 +12,26 @@ from sqlalchemy.exc import DBAPIError
 
 from ssod.common.executor import BlockingExecutor
 from ssod.common.ports import NotInCopy
+from ssod.core.copy_notes import Note, erase_destroyed_rows
 from ssod.core.crypto.envelope import CiphertextPlace
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.durations import format_timestamp
 from ssod.core.ha.cache_expiry import MAX_CLOCK_SETBACK_SECONDS
 from ssod.core.ha.hints import HINT_START_STANDBY
 from ssod.core.ha.state import Instant
-from ssod.core.newest import RowState, choose, erase
 from ssod.core.rights import RowId, Verdict
-from ssod.db.database import Database
+from ssod.core.row_states import RowState
+from ssod.db.records import ServerRecord
+from ssod.db.servers import server_from_row
+from ssod.db.signing import tables
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.state import RightsState
-from ssod.db.signing.tables import SIGNED_TABLES, Columns, SignedTable
+from ssod.db.signing.tables import Columns, SignedTable
 from ssod.errors import NoKeyring, Rejected
 from ssod.local_copy.backlog import Backlog
 from ssod.local_copy.conversion import convert_earlier_file, is_disk_error
-from ssod.local_copy.file import COPY_FILE_NAME, COPY_FORMAT, CopyCounts, CopyFile, Header, shred_copies
-from ssod.local_copy.lost_rows import LiveLostRows, StoredLostRows
+from ssod.local_copy.file import COPY_FILE_NAME, COPY_FORMAT, CopyFile, Header, shred_copies
+from ssod.local_copy.known_rows import CopiedRows
 from ssod.node.state import Node
 from ssod.system import audit_barrier
 
@@ -42,14 +45,13 @@ class CopyFailed(Exception):
 
 
 class _CopySigner(RowSigner):
-    """It checks rows like those of the SSO database, but a bad one says nothing about that database. The decisions are those
-    that the copy has applied, because a later repair may have written back rows that it has not read.
+    """It checks rows like those of the SSO database, but a bad one says nothing about that database. The generation is that of the
+    copy, because a later repair may have changed rows that it has not read.
     """
 
-    def __init__(self, state: RightsState, file: CopyFile, on_bad_row: Callable[[], None]) -> None:
+    def __init__(self, state: RightsState, generation: int, on_bad_row: Callable[[], None]) -> None:
         super().__init__(state)
-        self.decisions = self.decisions._replace(generation=file.generation, settled=file.settled)
-        self.lost_rows = StoredLostRows(file)
+        self.decisions = self.decisions._replace(generation=generation)
         self._on_bad_row = on_bad_row
 
     def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
@@ -58,68 +60,53 @@ class _CopySigner(RowSigner):
         return verdict
 
 
-class _CopyDatabase(Database):
-    def __init__(self, file: CopyFile, on_bad_row: Callable[[], None]) -> None:
-        super().__init__(file.engine)
-        self._file = file
-        self._on_bad_row = on_bad_row
-
-    def new_signer(self) -> RowSigner:
-        return _CopySigner(self.rights, self._file, self._on_bad_row)
+def _list_served(notes: Mapping[RowId, Note]) -> dict[RowId, RowState]:
+    return {row: each.state for row, each in notes.items() if each.state and each.state.row and not each.is_stale}
 
 
 class LocalCopy:
-    """Implements `CopyReader`. With a `max_age` of 0 (seconds), there is no copy. `thread` must have one thread."""
+    """Implements `CopyReader`. Every server has the file, but it keeps values only if `is_kept`. `max_age` is in seconds, and
+    `thread` must have one thread.
+    """
 
     def __init__(
-        self, node: Node, directory: Path, max_age: float, thread: BlockingExecutor, warn: Callable[[str], None], *, has_file: bool
+        self, node: Node, directory: Path, max_age: float, thread: BlockingExecutor, warn: Callable[[str], None], *, is_remote: bool
     ) -> None:
+        """Unless the database `is_remote`, it is on the same disk, and a second copy of its values would not help."""
         self.max_age = max_age
         self.file = CopyFile(directory / COPY_FILE_NAME)
         self.backlog = Backlog()
         self.header: Header | None = None
-        self.counts = CopyCounts()
+        self.config_count = 0
         # When the copy was last known to be current.
         self.current_at: Instant | None = None
         self.disk_problem: str | None = None
         self.damage: str | None = None
+        # Whether the notes have changed since the header was written.
+        self.has_new_notes = False
         self._is_destroyed = False
-        self.is_kept = has_file and max_age > 0
+        self.is_kept = is_remote and max_age > 0
         self._node = node
         self._thread = thread
         self._warn = warn
-        self._database = _CopyDatabase(self.file, self.backlog.request_check)
-        self._database.use_rights(node.rights)
         self._must_replace_file = False
-        self.lost_rows = LiveLostRows(self, self.backlog.request_check)
-        node.rights.use_lost_rows(self.lost_rows)
+        self.known_rows = CopiedRows(self.file, self.backlog, lambda: self.header is not None)
+        node.rights.use_known_rows(self.known_rows)
 
     @property
     def is_removed(self) -> bool:
         return self._node.health.server_removed_message is not None
 
-    @property
-    def is_usable(self) -> bool:
-        return self.header is not None and self._node.keyring is not None
-
-    @property
-    def has_newer_rows(self) -> bool:
-        return self.counts.newer > 0
-
-    @property
-    def has_rows_to_re_encrypt(self) -> bool:
-        may_have_newer = self.has_newer_rows or (self.is_usable and not self.backlog.is_compared_since_connect)
-        return may_have_newer and (self.backlog.needs_check or self.backlog.checked_key_id != self._node.key_id)
-
-    @property
-    def may_have_lost_rows(self) -> bool:
-        return self.header is not None and (self.counts.lost > 0 or not self.backlog.is_compared)
+    def keeps_all(self, table: SignedTable) -> bool:
+        """Otherwise, it keeps the records of this table, and the rows that it was told to follow."""
+        return table.values is None or (self.is_kept and self._node.settings.may_become_master)
 
     @property
     def has_more_than_needed(self) -> bool:
-        """A former standby keeps all configurations until a comparison has shown that the database has them."""
+        """A former standby keeps all values until a comparison has shown that the database has them."""
         is_former_standby = self.header is not None and self.header.has_all_configs and not self._node.settings.may_become_master
-        return is_former_standby and not (self.lost_rows.is_likely or self.backlog.scopes or self.backlog.announced)
+        is_busy = self._node.rights.has_lost_changes or self.backlog.scopes or self.backlog.announced
+        return is_former_standby and self.backlog.is_compared and not is_busy
 
     @property
     def is_database_lost(self) -> bool:
@@ -148,6 +135,12 @@ class LocalCopy:
             self.backlog.request_check()
         return result
 
+    async def save(self, notes: Mapping[RowId, Note], renewed: Iterable[str] = ()) -> None:
+        if notes:
+            self._node.rights.numbers.see(dict(sorted(each.state.number for each in notes.values() if each.state is not None)))
+            await self.run(self.file.save, notes, renewed)
+            self.has_new_notes = True
+
     async def check_file(self) -> None:
         """Call this regularly, so that the status does not promise a start from a file that was deleted or cut off."""
         if self.header is not None and await self.run(self.file.read_header) is None:
@@ -160,51 +153,55 @@ class LocalCopy:
 
     def _give_up(self, reason: str) -> None:
         self._warn(f"the local copy {self.file.path} will be made anew from the database, because {reason}")
-        self.header, self.current_at, self.counts, self.damage = None, None, CopyCounts(), reason
+        self.header, self.current_at, self.config_count, self.damage = None, None, 0, reason
 
     async def open(self) -> None:
         """Call this at the start, after the ledger is read."""
         with suppress(CopyFailed):
-            if not self.is_kept:
-                await self.run(shred_copies, self.file.path.parent)
-            elif not await self._open_existing() and self.damage is None and self.file.path.exists():
+            if not await self._open_existing() and self.damage is None and self.file.path.exists():
                 self._give_up("it belongs to another server, or this server has lost its ledger")
+            if not self.is_kept and (self.header is None or self.header.has_values):
+                self.header, self._must_replace_file = None, True
+                await self.run(self.file.destroy)
+                await self.run(shred_copies, self.file.path.parent)
 
     async def _open_existing(self) -> bool:
         """The file may have rows that exist nowhere else, so it is made anew only if it is damaged or foreign."""
-        environment, server = self._node.ledger.environment, self._node.state.server
-        if not self.file.path.exists():
-            await self.run(convert_earlier_file, self.file.path, environment, server)
+        ledger, server = self._node.ledger, self._node.state.server
+        if not self.file.path.exists() and self.is_kept:
+            await self.run(convert_earlier_file, self.file.path, ledger, server)
         header = await self.run(self.file.read_header)
-        if header is None or (header.format, header.environment, header.server) != (COPY_FORMAT, environment, server):
+        if header is None or (header.format, header.environment, header.server) != (COPY_FORMAT, ledger.environment, server):
             return False
-        self.header, self.counts = header, await self.run(self.file.count)
+        if self.is_kept and not header.has_values:
+            header = replace(header, has_values=True, stamp=None)
+            await self.run(self.file.write_header, header)
+        for counts in (header.counts, await self.run(self.file.read_highest_numbers)):
+            self._node.rights.numbers.see(counts)
+        self.header, self.config_count = header, await self.run(self.file.count_configs)
         return True
 
     async def create(self) -> bool:
         """Returns whether the file is new."""
         node = self._node
-        if not self._must_replace_file:
-            await self._open_existing()  # the ledger may be back by now
-        if self.header is None:
-            header = Header(
-                format=COPY_FORMAT,
-                environment=node.ledger.environment,
-                server=node.state.server,
-                has_all_configs=node.settings.may_become_master,
-                repairs=node.ledger.repairs,
-                settled=node.rights.decisions.settled,
-            )
-            await self.run(self.file.create, header)
-            self.header, self._must_replace_file = header, False
-            return True
-        return False
+        if not self._must_replace_file and await self._open_existing():  # the ledger may be back by now
+            return False
+        header = Header(
+            format=COPY_FORMAT,
+            environment=node.ledger.environment,
+            server=node.state.server,
+            has_all_configs=self.keeps_all(tables.CONFIGS),
+            has_values=self.is_kept,
+        )
+        await self.run(self.file.create, header)
+        self.header, self._must_replace_file = header, False
+        return True
 
     async def destroy_if_removed(self) -> None:
         if not self.is_removed:
             self._is_destroyed = False
         elif not self._is_destroyed or self.header is not None:
-            self.header, self.current_at, self.counts = None, None, CopyCounts()
+            self.header, self.current_at, self.config_count = None, None, 0
             with suppress(CopyFailed):
                 await self.run(self.file.destroy)
                 await self.run(shred_copies, self.file.path.parent)
@@ -226,11 +223,10 @@ class LocalCopy:
         if self.current_at is not None:
             header = replace(header, age=max(header.age, self._node.clock.monotonic() - self.current_at.monotonic))
         await self.run(self.file.write_header, header)
+        if self.has_new_notes:
+            self.config_count, self.has_new_notes = await self.run(self.file.count_configs), False
         if self.header is not None:
             self.header, self.disk_problem = header, None
-
-    async def recount(self) -> None:
-        self.counts = await self.run(self.file.count)
 
     def problem(self) -> str | None:
         """Why this server cannot serve from its copy, or None."""
@@ -266,10 +262,6 @@ class LocalCopy:
         self.current_at = Instant(now.monotonic - max(age, header.age), since)
         return None
 
-    @property
-    def last_discard(self) -> int:
-        return self._node.rights.decisions.discarded_before if self.is_usable else 0
-
     def follow(self, rows: Sequence[RowId]) -> None:
         if self.is_kept:
             self.backlog.add_wanted(rows)
@@ -280,39 +272,38 @@ class LocalCopy:
             return None
         return NotInCopy(problem if self.is_kept else None, HINT_START_STANDBY if node.health.could_borrow_keyring else None)
 
-    async def read_state(
-        self, row: RowId, identity: int | None, function: Callable[[RowSigner, RowState], T]
+    def _new_signer(self) -> RowSigner:
+        return _CopySigner(self._node.rights, self.header.repairs if self.header is not None else 0, self.backlog.request_check)
+
+    async def read(
+        self, rows: Sequence[RowId], function: Callable[[RowSigner, dict[RowId, RowState]], T], identity: int | None = None
     ) -> tuple[T, datetime]:
         def read() -> T:
-            entry = self.file.load(SIGNED_TABLES[row.table], [row])[row]
-            if entry.is_stale:
+            signer = self._new_signer()
+            notes = {row: erase_destroyed_rows(row, self.file.load([row])[row], signer.decisions) for row in rows}
+            if any(not each.is_followed and row.table != tables.UNIT_GRANTS.name for row, each in notes.items()):
+                raise LookupError  # the caller could get the account of another mapping
+            served, deleted = _list_served(notes), {row for row, each in notes.items() if each.state and each.state.is_deletion}
+            if any(each.is_stale or (each.state and row not in served and row not in deleted) for row, each in notes.items()):
                 raise NotInCopy(_LACKS_LAST_CHANGE)
-            signer = self._database.new_signer()
-            known = erase(row, entry.known, signer.decisions)
-            if (served := choose(known, signer.decisions, identity)) is None:
-                raise LookupError
-            if served.row is None:
+            if identity is not None and any(each.identity != identity for each in served.values()):
+                raise LookupError  # it is of another application with this name
+            if deleted and not served:
                 raise NotInCopy(
                     "its local copy says that this was deleted", "if it must exist, write it again when the database is back"
                 )
             return function(signer, served)
 
-        return await self._read([row], read)
-
-    async def read(
-        self, rows: Sequence[RowId], function: Callable[[Database], T], identity: int | None = None
-    ) -> tuple[T, datetime]:
-        def read() -> T:
-            notes = self.file.read_notes(rows)
-            if any(each.is_stale for each in notes.values()):
-                raise NotInCopy(_LACKS_LAST_CHANGE)
-            if identity is not None and any(each.has_row and each.identity != identity for each in notes.values()):
-                raise LookupError  # it is of another application with this name
-            if any(row.table == "mapping" and (row not in notes or notes[row].has_lost) for row in rows):
-                raise LookupError  # the caller could get the account of another mapping
-            return function(self._database)
-
         return await self._read(rows, read)
+
+    async def read_rights(self, function: Callable[[RowSigner, dict[RowId, RowState]], T]) -> T:
+        def read() -> T:
+            wanted = (tables.SSO_SWITCH, tables.ROLE_MEMBERS, tables.APPLICATIONS)
+            return function(
+                self._new_signer(), {row: each for one in wanted for row, each in _list_served(self.file.load_table(one)).items()}
+            )
+
+        return (await self._read((), read))[0]
 
     async def _read(self, rows: Sequence[RowId], read: Callable[[], T]) -> tuple[T, datetime]:
         if (problem := self.find_problem()) is not None:
@@ -329,6 +320,11 @@ class LocalCopy:
             next_step = "ask a standby, which has all configurations, or bring the database back" if is_partial else None
             raise NotInCopy("its local copy does not have this", next_step) from None
 
-    async def read_unchecked(self, function: Callable[[Database], T]) -> T:
-        """For the list of servers, which a server needs to get its keyring. Raises CopyFailed."""
-        return await self.run(function, self._database)
+    async def read_servers(self) -> tuple[ServerRecord, ...]:
+        """This works even if the copy has expired, because a server needs them to get its keyring. Raises CopyFailed."""
+
+        def read() -> tuple[ServerRecord, ...]:
+            signer, states = self._new_signer(), _list_served(self.file.load_table(tables.SERVERS))
+            return tuple(server_from_row(signer, each.row.columns) for _unused, each in sorted(states.items()) if each.row)
+
+        return await self.run(read)

@@ -8,11 +8,10 @@ from contextlib import suppress
 from ssod.common.ports import PeerFailed, PeerRefusedAsRevoked
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.durations import format_timestamp
-from ssod.db.database import Database
 from ssod.db.records import ServerRecord
-from ssod.db.servers import read_servers
 from ssod.errors import DatabaseUnavailable
 from ssod.local_copy.copy import CopyFailed, LocalCopy
+from ssod.local_copy.peer_changes import PeerChanges
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.ha.ledger_sync import MAX_PLAIN_SERVERS_ASKED
 from ssod.system.tasks import spawn_background_task
@@ -27,14 +26,11 @@ MIN_LEDGER_PAUSE_SECONDS, MAX_LEDGER_PAUSE_SECONDS = 1.0, 30.0
 BORROW_TIMEOUT = 8.0
 
 
-def _read_servers(database: Database) -> tuple[ServerRecord, ...]:
-    with database.read_only_connection() as connection:
-        return read_servers(connection)
-
-
 class OfflineService(ServiceBase):
-    def __init__(self, context: ServiceContext, copy: LocalCopy) -> None:
+    def __init__(self, context: ServiceContext, copy: LocalCopy, changes: PeerChanges) -> None:
         super().__init__(context)
+        self._changes = changes
+        self._feed = context.feed
         self._copy = copy
         self._ha = context.ha
         self._info = context.info
@@ -69,6 +65,12 @@ class OfflineService(ServiceBase):
             elif not self._policy.is_copied and await self._policy.reload_from_copy(is_first=True):
                 self._info(f"serving the local copy of {format_timestamp(copy.current_at.utc if copy.current_at else None)}")
 
+    async def follow_master(self) -> None:
+        """Call this regularly. Without notifications from the database, this server learns of changes from the master."""
+        master = self._ha.fetcher.master_to_follow()
+        if master is not None and self._node.is_attached and self._changes.may_miss_changes:
+            await self._changes.fetch(master)
+
     async def learn_withdrawals(self, *, is_restart: bool) -> None:
         """The database may be a restored one, with rights that were withdrawn while this server was off. So ask the others, unless
         this server has the master's ledger, or has asked them to become the master.
@@ -92,7 +94,7 @@ class OfflineService(ServiceBase):
             node.view.set_copied_servers(())
         elif key_ids != self._listed_with:
             with suppress(CopyFailed):
-                node.view.set_copied_servers(await self._copy.read_unchecked(_read_servers))
+                node.view.set_copied_servers(await self._copy.read_servers())
                 self._listed_with = key_ids
 
     def _others(self, *, standbys: bool) -> list[ServerRecord]:
@@ -110,6 +112,8 @@ class OfflineService(ServiceBase):
     async def _pull(self, server: ServerRecord) -> None:
         try:
             await self._ha.ledger_sync.pull(server)
+            if server.may_become_master and self._copy.is_database_lost:
+                await self._changes.fetch(server)
         except PeerRefusedAsRevoked:
             await self._handle_refusal(server)
         except PeerFailed:

@@ -5,25 +5,29 @@ from typing import cast
 import msgspec
 
 from ssod.api.handler import Request
-from ssod.api.requests import CopiedKeysBody, CopiedRowsBody, Empty, KeepInCopyBody
+from ssod.api.requests import CopiedChangesBody, Empty, KeepInCopyBody
 from ssod.api.route_spec import ENROLLED_SERVERS_ONLY
 from ssod.api.routing import RouteGroup, route
-from ssod.errors import AuditUnavailable, InvalidValue, NoKeyring, NotEnrolled
+from ssod.errors import AuditUnavailable, NoKeyring, NotEnrolled
+from ssod.local_copy.follower import COMPARISON_WAIT_SECONDS, CopyFollower
 from ssod.local_copy.lending import KeyringLender
-from ssod.local_copy.offers import CopyOffers
+from ssod.local_copy.peer_changes import PeerChanges
 from ssod.local_copy.row_confirmer import RowConfirmer
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.peer_auth import PeerAuthenticator
-from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedStates
+from ssod.schemas.local_copy import ComparedCopy, CopiedChanges
 from ssod.schemas.peers import Keyring, PeerLedger  # pylint: disable=unused-import  # named in a cast
 from ssod.schemas.pending import KeptInCopy
 
 
 class LocalCopyRoutes(ServiceBase, RouteGroup):
-    def __init__(self, context: ServiceContext, lender: KeyringLender, offers: CopyOffers, confirmer: RowConfirmer) -> None:
+    def __init__(
+        self, context: ServiceContext, lender: KeyringLender, follower: CopyFollower, changes: PeerChanges, confirmer: RowConfirmer
+    ) -> None:
         super().__init__(context)
         self._lender = lender
-        self._offers = offers
+        self._follower = follower
+        self._changes = changes
         self._confirmer = confirmer
         self._peer_auth = PeerAuthenticator(context)
 
@@ -50,42 +54,27 @@ class LocalCopyRoutes(ServiceBase, RouteGroup):
 
     @route(
         "POST",
-        "/v1/peer/copy/keys",
-        "List the rows in this server's local copy",
+        "/v1/peer/copy/compare",
+        "Make this server hand in all that the database has lost",
         ENROLLED_SERVERS_ONLY,
-        body=CopiedKeysBody,
-        problems=(InvalidValue,),
+        body=Empty,
     )
-    async def list_copied_keys(self, request: Request) -> CopiedKeys:
+    async def compare_copy(self, request: Request) -> ComparedCopy:
         await self._require_standby(request)
-        body = request.decode_body(CopiedKeysBody)
-        return await self._offers.list_keys(body.table, body.after)
+        request.decode_body(Empty)
+        return ComparedCopy(is_complete=await self._follower.compare_everything(COMPARISON_WAIT_SECONDS))
 
     @route(
         "POST",
-        "/v1/peer/copy/states",
-        "Read all states that this server's local copy has of some rows",
+        "/v1/peer/copy/changes",
+        "Read the newest changes in this server's local copy",
         ENROLLED_SERVERS_ONLY,
-        body=CopiedRowsBody,
-        problems=(InvalidValue,),
+        body=CopiedChangesBody,
     )
-    async def read_copied_states(self, request: Request) -> CopiedStates:
-        await self._require_standby(request)
-        body = request.decode_body(CopiedRowsBody)
-        return await self._offers.read_states(body.table, body.keys)
-
-    @route(
-        "POST",
-        "/v1/peer/copy/authors",
-        "Read who has written the states that this server's local copy has of some rows",
-        ENROLLED_SERVERS_ONLY,
-        body=CopiedRowsBody,
-        problems=(InvalidValue,),
-    )
-    async def read_copied_authors(self, request: Request) -> CopiedAuthors:
-        await self._require_standby(request)
-        body = request.decode_body(CopiedRowsBody)
-        return await self._offers.read_authors(body.table, body.keys)
+    async def list_copied_changes(self, request: Request) -> CopiedChanges:
+        await self._peer_auth.authenticate(request)
+        body = request.decode_body(CopiedChangesBody)
+        return await self._changes.list_changes(body.counts, body.after)
 
     @route(
         "POST", "/v1/peer/copy/keep", "Keep a configuration in this server's local copy", ENROLLED_SERVERS_ONLY, body=KeepInCopyBody

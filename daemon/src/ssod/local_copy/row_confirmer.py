@@ -32,9 +32,8 @@ class RowConfirmer(ServiceBase):
         copy = self._copy
         copy.follow([row])
         for _unused in range(round(KEEP_TIMEOUT / KEEP_POLL_INTERVAL)):
-            entry = (await copy.run(copy.file.load, CONFIGS, [row])).get(row)
-            mirror = entry.known.mirror if entry is not None else None
-            if mirror is not None and (mirror.record.version, mirror.updated_at) == wanted:
+            note = (await copy.run(copy.file.load, [row]))[row]
+            if note.state is not None and not note.is_stale and (note.state.version, note.state.updated_at) == wanted:
                 return None
             await asyncio.sleep(KEEP_POLL_INTERVAL)
         return copy.disk_problem or "its local copy does not have it yet"

@@ -1,124 +1,54 @@
-"""Reads from the SSO database what a local copy needs. It locks nothing, and reads in parts of a limited size."""
+"""Compares the notes of a local copy with the SSO database, and hands in what that has lost. It works in parts of a limited size,
+and never locks the environment.
+"""
 
 import hashlib
 from collections.abc import Collection, Mapping, Sequence
-from typing import NamedTuple
 
 import msgspec
-from sqlalchemy import Connection, func, select, tuple_
+from sqlalchemy import Connection, func, select, text, tuple_
 
-from ssod.core.history import Author, ChangeRecord, Origin
-from ssod.core.newest import Found, Known, Record, RowState, SignedRow
-from ssod.core.rights import RowId, Verdict
+from ssod.core.copy_notes import Note, advance, list_to_hand_in, without_rows
+from ssod.core.lost_rows import Found, Loss
+from ssod.core.rights import RowId
+from ssod.core.row_states import Counts, RowState, SignedRow, lacks_changes
 from ssod.db import schema as t
 from ssod.db.bulk import where_any_pair
+from ssod.db.change_records import RecordPlace, number_hand_in, read_counts, state_from_columns
 from ssod.db.database import FORCE_INDEX_SCAN_SQL, Repository
-from ssod.db.history import read_periods
+from ssod.db.entries import take_batch
+from ssod.db.lost_changes import read_found_and_rows, write_losses
 from ssod.db.pagination import index_scan_transaction
+from ssod.db.row_changes import RowChanges
 from ssod.db.signing import tables
 from ssod.db.signing.connection import SigningConnection
-from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import Columns, SignedTable
-from ssod.local_copy.evidence import HISTORY_TABLES, find_evidence, read_deletions, read_records
-from ssod.local_copy.rows import first_batch, key_ids_of, read_signed_rows, where_any_key
+from ssod.db.signing.whole_rows import check_known, where_any_key
+from ssod.errors import DatabaseUnavailable
 from ssod.schemas.applications import Flags
 
 # For more entries than this, ask for their sizes first.
 MAX_UNMEASURED_ENTRIES = 4
 
 _FINGERPRINT_COLUMNS = ("signature", "version", "notes", "disabled_at")
+_RECORD_COLUMNS = ", ".join(t.latest_change.c.keys())
+_ORDER = "ORDER BY commit_number, kind, key1, key2 LIMIT :limit"
+_AFTER = (
+    f"writer = :writer AND (commit_number, kind, key1, key2) > (:commit, :kind, :key1, :key2) AND commit_number <= :until {_ORDER}"
+)
+_RECORDS_SQL = text(
+    f"SELECT * FROM (SELECT {_RECORD_COLUMNS}, 'open' AS status FROM latest_change WHERE {_AFTER}) AS latest"  # noqa: S608  constants
+    f" UNION ALL SELECT * FROM (SELECT {_RECORD_COLUMNS}, status FROM lost_change WHERE {_AFTER}) AS lost {_ORDER}"
+)
+
+_Read = Mapping[RowId, tuple[Found, SignedRow | None]]
 
 
-class ReadRow(NamedTuple):
-    """`fingerprint` is None if the database has no row. `is_unchecked`: this server lacks the secret to check it. `is_forbidden`:
-    its application forbids caching.
-    """
-
-    found: Found
-    fingerprint: bytes | None
-    is_unchecked: bool = False
-    is_forbidden: bool = False
-
-
-def fingerprint(columns: Columns) -> bytes:
-    """It changes with each write of a row. Removing a field changes only the version, and `sso disable` may have no signature."""
-    parts = columns["signature"], columns.get("version"), columns.get("notes"), columns.get("disabled_at") is None
+def fingerprint(table: SignedTable, columns: Columns) -> bytes:
+    """It changes with each write of a row. `sso disable` may have no signature, and a server's version is that of its ssod."""
+    version = None if table is tables.SERVERS else columns.get("version")
+    parts = columns["signature"], version, columns.get("notes"), columns.get("disabled_at") is None
     return hashlib.sha256(repr(parts).encode()).digest()[:16]
-
-
-def check_row(signer: RowSigner, table: SignedTable, row: SignedRow) -> Verdict:
-    """Nobody can check a row under a pruned secret, ever."""
-    pruned = signer.state.host.pruned_key_ids
-    return Verdict("unsigned") if pruned and not key_ids_of(row).isdisjoint(pruned) else signer.inspect(table, *row)
-
-
-def is_valid_state(signer: RowSigner, table: SignedTable, row: RowId, state: RowState) -> bool:
-    """Whether a server has signed this row, at the time that the state says."""
-    if state.row is None:
-        return True
-    signature = check_row(signer, table, state.row).signature if table.row_id(state.row.columns) == row else None
-    return signature is not None and signature.signed_at == state.stamp
-
-
-def read_found(connection: SigningConnection, table: SignedTable, known: Mapping[RowId, Known]) -> dict[RowId, ReadRow]:
-    """What the database has of these rows. Load `known` before the transaction reads, so that it has nothing from later."""
-    signer, settled = connection.signer, connection.signer.decisions.settled
-    stored = read_signed_rows(connection, table, known)
-    if table is tables.SERVERS:  # its `version` is that of ssod, which is not signed
-        stored = {row: each._replace(columns=each.columns | {"version": None}) for row, each in stored.items()}
-    owners = _read_owners(connection, table, {row: _application_of(table, row, stored.get(row)) for row in known})
-    records, deletions = {}, {}
-    if table in HISTORY_TABLES:
-        records = read_records(connection, table, [(row, each.columns["version"]) for row, each in stored.items()])
-        deletions = read_deletions(connection, table, [row for row in known if row not in stored])
-    applications = {row.key[0] for row in deletions if table.values is not None and row in owners}
-    periods = {name: read_periods(connection, name) for name in applications}
-    result = {}
-    for row in known:
-        (owner, is_cached), current, verdict = owners.get(row, (None, True)), None, Verdict()
-        if (each := stored.get(row)) is not None:
-            verdict = check_row(signer, table, each)
-            if verdict.signature is not None or each.columns.get("disabled_at") is not None:  # that counts without a signature
-                stamp, version = verdict.signature.signed_at if verdict.signature else 0, each.columns.get("version") or 0
-                writes = [one for one in records.get((row, version), ()) if one.action != "delete"]
-                written = max(writes, key=lambda one: one.at, default=None)
-                current = _add_record(RowState(stamp, max(stamp, settled), owner, Record(version), each), written)
-        elif (deletion := deletions.get(row)) is not None:
-            is_own = row.key[0] in periods and periods[row.key[0]].include(deletion.at)
-            current = _add_record(
-                RowState(deletion.at, max(deletion.at, settled), owner if is_own else None, Record(), None), deletion
-            )
-        is_unchecked = current is None and verdict.cause == "unchecked"
-        is_forbidden = table is tables.MAPPINGS and not is_cached
-        result[row] = ReadRow(Found(current, owner=owner), each and fingerprint(each.columns), is_unchecked, is_forbidden)
-    if table in HISTORY_TABLES:
-        evidence = find_evidence(connection, table, known, {row: each.found for row, each in result.items()})
-        result |= {row: result[row]._replace(found=found) for row, found in evidence.items()}
-    return result
-
-
-def _add_record(state: RowState, record: ChangeRecord | None) -> RowState:
-    if record is None:
-        return state
-    author = Author(record.caller, record.server, Origin(record.first_version, record.made_at))
-    return state._replace(record=Record(record.version, record.at), author=author)
-
-
-def _application_of(table: SignedTable, row: RowId, stored: SignedRow | None) -> str | None:
-    if table is tables.UNIT_GRANTS:
-        return stored.columns["application"] if stored is not None else None
-    return row.key[0] if table in HISTORY_TABLES else None
-
-
-def _read_owners(connection: Connection, table: SignedTable, names: Mapping[RowId, str | None]) -> dict[RowId, tuple[int, bool]]:
-    """The identity of each row's application, and whether that allows caching."""
-    if not (wanted := set(names.values()) - {None}):
-        return {}
-    query = select(t.application.c.name, t.application.c.created_at, t.application.c.flags).where(t.application.c.name.in_(wanted))
-    found = {
-        name: (at or 0, table is not tables.MAPPINGS or caches_credentials(flags)) for name, at, flags in connection.execute(query)
-    }
-    return {row: found[name] for row, name in names.items() if name in found}
 
 
 def caches_credentials(flags: object) -> bool:
@@ -129,6 +59,20 @@ def caches_credentials(flags: object) -> bool:
 
 
 class CopySource(Repository):
+    def read_counts(self) -> dict[str, int]:
+        with self._database.read_only_connection() as connection:
+            return read_counts(connection)
+
+    def list_records(self, after: RecordPlace, until: int, limit: int) -> list[tuple[RecordPlace, RowState | None]]:
+        """The next changes of the writer of this place. The state is None for a decided loss, which says nothing new of its row."""
+        with self._database.read_only_connection() as connection:
+            found = connection.execute(_RECORDS_SQL, after._asdict() | {"until": until, "limit": limit}).all()
+        return [
+            (RecordPlace.of(each), state_from_columns(each) if each.status == "open" else None)
+            for each in found
+            if each.kind in tables.SIGNED_TABLES
+        ]
+
     def list_keys(self, table: SignedTable, prefix: str, after: RowId | None, limit: int) -> list[RowId]:
         """In the database's order. With `prefix`, only the keys whose first part is that."""
         key = table.table.primary_key.columns
@@ -142,21 +86,103 @@ class CopySource(Repository):
 
     def read_fingerprints(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, bytes]:
         names = [name for name in table.column_names if name in {*table.key_columns, *_FINGERPRINT_COLUMNS}]
-        if table is tables.SERVERS:
-            names.remove("version")
         with index_scan_transaction(self._database) as connection:
             query = where_any_key(connection, select(*(table.table.c[name] for name in names)), table, rows)
             found = [dict(zip(names, each, strict=True)) for each in connection.execute(query)]
-        return {table.row_id(each): fingerprint(each) for each in found}
+        return {table.row_id(each): fingerprint(table, each) for each in found}
 
-    def read_rows(self, table: SignedTable, known: Mapping[RowId, Known]) -> dict[RowId, ReadRow]:
-        """Reads the first rows, and all unless they are large. A row, its application and its history are from one moment."""
+    def compare(self, table: SignedTable, notes: Mapping[RowId, Note]) -> dict[RowId, Note]:
+        """Hand in what the database has lost of these rows, and return their new notes. Load `notes` before, so that they have
+        nothing from after the read. This does only the first rows if they are large.
+        """
         with self._database.repeatable_read() as connection:
-            if connection.dialect.name == "postgresql":
-                connection.exec_driver_sql(FORCE_INDEX_SCAN_SQL)
-            if table.values is not None and len(known) > MAX_UNMEASURED_ENTRIES:
-                known = {row: known[row] for row in first_batch(_read_sizes(connection, table, list(known)))}
-            return read_found(connection, table, known)
+            _prefer_indexes(connection)
+            if table.values is not None and len(notes) > MAX_UNMEASURED_ENTRIES:
+                notes = {row: notes[row] for row in take_batch(_read_sizes(connection, table, list(notes)))}
+            read = read_found_and_rows(connection, table, notes)
+            if not any(_find_missing(connection, table, notes, read)):
+                return _advance(connection, table, notes, read)
+            notes = {row: _check_note(connection, row, each) for row, each in notes.items()}
+        if self._database.read_only:
+            raise DatabaseUnavailable("the SSO database has lost changes, and is read-only")
+        # This transaction reads again. Its first statement keeps a running pg_restore from building the table's key, and without
+        # that key it cannot write. So it hands in nothing that pg_restore has only not loaded yet.
+        with self._database.repeatable_read(writes=True) as connection:
+            _prefer_indexes(connection)
+            losses, deletions = _find_missing(connection, table, notes, read_found_and_rows(connection, table, notes))
+            if losses or deletions:
+                number_hand_in(connection)
+                for row, state in deletions.items():
+                    connection.signer.record(table, row, state)
+                write_losses(connection, losses)
+            return _advance(connection, table, notes, read_found_and_rows(connection, table, notes))
+
+    def raise_counts(self, followed: Counts, handed_in: Counts) -> dict[str, int]:
+        """Record that the database accounts for all changes up to `followed`, and return its counts.
+
+        `handed_in` are the numbers of the transactions that have handed them in. Raises DatabaseUnavailable if these are lost too.
+        """
+        with self._database.repeatable_read(writes=True) as connection:
+            counts, rows = read_counts(connection), RowChanges()
+            if lacks_changes(counts, handed_in):
+                raise DatabaseUnavailable("the SSO database has gone back again")
+            raised = {writer: commit for writer, commit in followed.items() if commit > counts.get(writer, 0)}
+            for writer, commit in sorted(raised.items()):
+                rows.put(t.writer, {"id": writer, "commits": commit})
+            rows.send(connection)
+        return counts | raised
+
+
+def _prefer_indexes(connection: Connection) -> None:
+    if connection.dialect.name == "postgresql":
+        connection.exec_driver_sql(FORCE_INDEX_SCAN_SQL)
+
+
+def _check_note(connection: SigningConnection, row: RowId, note: Note) -> Note:
+    """Leave out the rows that somebody has edited in the file."""
+    losses = tuple(each for each in note.losses if check_known(connection.signer, row, each.state))
+    return note._replace(state=note.state and check_known(connection.signer, row, note.state), losses=losses)
+
+
+def _find_missing(
+    connection: SigningConnection, table: SignedTable, notes: Mapping[RowId, Note], read: _Read
+) -> tuple[dict[RowId, list[Loss]], dict[RowId, RowState]]:
+    """The lost changes, and the lost deletions of rows that the database does not have. Nobody needs to decide about the latter."""
+    if table not in tables.RECORDED_TABLES:
+        return {}, {}
+    differing = {
+        row: each for row, each in notes.items() if each.losses or (each.state and not _is_stored(each.state, read[row][0]))
+    }
+    counts = read_counts(connection, {each.state.number.writer for each in differing.values() if each.state} - {""})
+    losses, deletions = {}, dict[RowId, RowState]()
+    for row, note in differing.items():
+        found, known = read[row][0], note.state
+        if lost := list_to_hand_in(row, note, found, counts, connection.signer.decisions):
+            losses[row] = lost
+        elif known and known.is_deletion and not (found.has_row or found.losses or known.number.is_in(counts)):
+            deletions |= {row: known} if found.stored is None or found.stored.is_older_than(known) else {}
+    return losses, deletions
+
+
+def _is_stored(state: RowState, found: Found) -> bool:
+    return (
+        found.flaw is None
+        and found.stored is not None
+        and found.stored.order == state.order
+        and found.stored.value_count == state.value_count
+    )
+
+
+def _advance(connection: SigningConnection, table: SignedTable, notes: Mapping[RowId, Note], read: _Read) -> dict[RowId, Note]:
+    decisions, uncached = connection.signer.decisions, set[str]()
+    if table is tables.MAPPINGS:
+        query = select(t.application.c.name, t.application.c.flags).where(t.application.c.name.in_({row.key[0] for row in notes}))
+        uncached = {name for name, flags in connection.execute(query) if not caches_credentials(flags)}
+    result = {}
+    for row, (found, stored) in read.items():
+        note = advance(row, notes[row], found, stored and fingerprint(table, stored.columns), decisions)
+        result[row] = note if note.is_followed and row.key[0] not in uncached else without_rows(note)
+    return result
 
 
 def _read_sizes(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, int]:

@@ -22,9 +22,9 @@ def describe_local_copy(node: Node, copy: LocalCopy) -> schemas.LocalCopy | None
         works=problem is None,
         problem=problem,
         warning=warning,
-        configurations=copy.counts.configs,
-        newer_rows=copy.counts.newer,
-        awaits_decision=node.rights.decisions.has_undecided_loss(),
+        configurations=copy.config_count,
+        newer_rows=sum(node.rights.holds.values()),
+        awaits_decision=node.rights.has_lost_changes,
         current_at=format_timestamp(copy.current_at.utc) if copy.current_at is not None else None,
         ends_at=format_timestamp(copy.ends_at),
     )

@@ -12,7 +12,7 @@ from ssod.core.mappings import principals_for_mapping_lookup, supports_mappings
 from ssod.core.rights import RowId
 from ssod.db.records import Application, EncryptedMapping, Mapping
 from ssod.errors import InvalidValue, MappingDisabled, MappingNotFound, NoCredentials
-from ssod.mappings.repository import MappingRepository
+from ssod.mappings.repository import MappingRepository, open_first_copied
 from ssod.mappings.service import format_mapping_key_ids
 from ssod.node.context import ServiceBase, ServiceContext
 
@@ -75,22 +75,20 @@ class CredentialService(ServiceBase):
 
         rows = [RowId("mapping", (application.name, each)) for each in principals] if application.flags.credential_cache else []
 
-        def find(repository: MappingRepository) -> EncryptedMapping:
-            sealed = repository.find_first_by_position(application.name, principals)
+        async def load() -> EncryptedMapping:
+            sealed = await self._executor(
+                self._repository.find_first_by_position, application.name, principals, application.identity
+            )
             if sealed is None:
                 raise MappingNotFound(
                     f"application {application.name} has no mapping for {caller.name}",
                     next_step="ask an administrator of the application for one",
                 )
-            return sealed
-
-        async def load() -> EncryptedMapping:
-            sealed = await self._executor(find, self._repository)
             self._copy.follow(rows)
             return sealed
 
         if rows:
-            load_copy = partial(self._copy.read, rows, lambda copy: find(MappingRepository(copy)), application.identity)
+            load_copy = partial(self._copy.read, rows, open_first_copied, application.identity)
             key = application.name, tuple(sorted(principals)), application.identity
             sealed, cached_at = await self._cache.get_or_load(key, load, load_copy)
         else:

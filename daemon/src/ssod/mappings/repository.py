@@ -6,7 +6,11 @@ from typing import Any
 
 from sqlalchemy import Connection, Select, select, update
 
+from ssod.core.crypto.envelope import cut_key_id
 from ssod.core.history import UNKNOWN_AUTHOR, Author
+from ssod.core.lost_rows import Loss, lost_row_error
+from ssod.core.rights import RowId
+from ssod.core.row_states import RowState, SignedRow
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_live_application
 from ssod.db.bulk import bulk_update_sql, is_any_pair, where_any_of
@@ -16,6 +20,8 @@ from ssod.db.database import Database, DuplicateRow, Repository
 from ssod.db.entries import entry_not_found_error, read_entries
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, write_entries
 from ssod.db.history import EntryKey
+from ssod.db.lost_changes import read_found, write_losses
+from ssod.db.lost_reads import LostRow, ReadRows, find_lost, require_nothing_lost
 from ssod.db.pagination import index_scan_transaction
 from ssod.db.records import EncryptedMapping, Mapping, MappingChange
 from ssod.db.signing.connection import SigningConnection
@@ -32,6 +38,8 @@ _RELEASE_ACCOUNTS_SQL = bulk_update_sql(
 )
 _MAPPING_VALUE_JOIN = (_v.application == _m.application) & (_v.principal == _m.principal)
 
+_FoundMappings = dict[str, tuple[Columns, EncryptedMapping]]
+
 
 def mapping_from_row(row: Columns, key_ids: dict[str, bytes]) -> Mapping:
     return Mapping(
@@ -43,11 +51,9 @@ def mapping_from_row(row: Columns, key_ids: dict[str, bytes]) -> Mapping:
     )
 
 
-def _sealed_mappings_from_rows(
-    rows: Iterable[Any], application: str, principals: Collection[str]
-) -> dict[str, tuple[Columns, EncryptedMapping]]:
+def _sealed_mappings_from_rows(rows: Iterable[Any], application: str, principals: Collection[str]) -> _FoundMappings:
     """Convert rows to mappings, by principal, each with its columns. There is one row for each value of a mapping."""
-    found: dict[str, tuple[Columns, EncryptedMapping]] = {}
+    found: _FoundMappings = {}
     wanted = set(principals)
     for row in rows:
         # Whoever runs the database can answer with the mapping of somebody else, which has a valid signature.
@@ -62,22 +68,58 @@ def _sealed_mappings_from_rows(
     return found
 
 
-def _read_for_change(
-    connection: SigningConnection, application: str, principals: Collection[str]
-) -> dict[str, tuple[Columns, EncryptedMapping]]:
+def _read_for_change(connection: SigningConnection, application: str, principals: Collection[str]) -> dict[str, EncryptedMapping]:
     """A rejected mapping is disabled, and has no account and no credentials. So a change cannot take over what was forged."""
     signer = connection.signer
     if len(principals) > MAX_ANNOUNCED_CHANGES:
         signer.skip_unseen()
     rows = connection.execute(_select_mappings_with_values(connection, application, principals))
     found = _sealed_mappings_from_rows(rows, application, principals)
+    lost = find_lost(connection, MAPPINGS, _list_read(application, principals, found))
+    result = {row.key[1]: _describe_lost(row, each, found) for row, each in lost.items()}
     for principal, (row, sealed) in found.items():
+        if principal in result:
+            continue
         if cause := signer.check_to_replace(MAPPINGS, row, sealed.envelopes):
             blank = Mapping(principal, "", 0, False, True, sealed.mapping.version, sealed.mapping.updated_at, {}, cause)
-            found[principal] = row, EncryptedMapping(blank, {})
+            result[principal] = EncryptedMapping(blank, {})
         else:
-            found[principal] = row, _omit_removed_fields(signer, row, sealed)
-    return found
+            result[principal] = _omit_removed_fields(signer, row, sealed)
+    return result
+
+
+def _list_read(application: str, principals: Iterable[str], found: _FoundMappings) -> ReadRows:
+    return {
+        RowId(MAPPINGS.name, (application, each)): (found[each][0], found[each][1].envelopes) if each in found else None
+        for each in principals
+    }
+
+
+def _describe_lost(row: RowId, lost: LostRow, found: _FoundMappings) -> EncryptedMapping:
+    """An administrator sees its account, and can disable it. Raises RowNotTrusted if nobody knows the account."""
+    stored = found[row.key[1]][1].mapping if row.key[1] in found else None
+    mapping = mapping_from_row(lost.newest.row.columns, {}) if lost.newest.row is not None else stored
+    if mapping is None:
+        raise lost_row_error(row)
+    mapping = mapping._replace(disabled_by_administrator=True) if lost.stays_disabled else mapping
+    return EncryptedMapping(mapping._replace(version=stored.version if stored else 0, key_ids={}, rejected="outdated"), {})
+
+
+def _open_mapping(signer: RowSigner, row: Columns, sealed: EncryptedMapping, identity: int | None) -> EncryptedMapping:
+    """Check a mapping before a reader gets it. Raises the errors of `RowSigner.require`."""
+    stamp, decisions = signer.require(MAPPINGS, row, sealed.envelopes).signed_at, signer.decisions
+    state = RowState(stamp, "whole", identity=identity, row=SignedRow({"updated_at": sealed.mapping.updated_at}, sealed.envelopes))
+    if decisions.has_destroyed(MAPPINGS.row_id(row), state, decisions.generation):
+        raise lost_row_error(MAPPINGS.row_id(row))
+    return _omit_removed_fields(signer, row, sealed)
+
+
+def open_first_copied(signer: RowSigner, states: dict[RowId, RowState]) -> EncryptedMapping:
+    """Like `MappingRepository.find_first_by_position`, for the mappings in a local copy. Raises ValueError if there are none."""
+    rows = [(each.row, each.identity) for each in states.values() if each.row is not None]
+    (columns, values), identity = min(rows, key=lambda each: (each[0].columns["position"], each[0].columns["principal"]))
+    mapping = mapping_from_row(columns, {field: cut_key_id(each) for field, each in values.items()})
+    return _open_mapping(signer, columns, EncryptedMapping(mapping, values), identity)
 
 
 def _omit_removed_fields(signer: RowSigner, row: Columns, sealed: EncryptedMapping) -> EncryptedMapping:
@@ -161,28 +203,29 @@ class MappingRepository(Repository):
 
     def find_by_principals(self, application: str, principals: Collection[str]) -> dict[str, EncryptedMapping]:
         with self._database.read_only_connection() as connection:
-            return {
-                principal: sealed for principal, (_unused, sealed) in _read_for_change(connection, application, principals).items()
-            }
+            return _read_for_change(connection, application, principals)
 
-    def find_first_by_position(self, application: str, principals: Collection[str]) -> EncryptedMapping | None:
+    def find_first_by_position(
+        self, application: str, principals: Collection[str], identity: int | None = None
+    ) -> EncryptedMapping | None:
         """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there
         are none. This sends a single request to the database. Raises the errors of `RowSigner.require`.
         """
         signer = self._database.new_signer()
-        first_principal = (
-            select(_m.principal)
-            .where(_m.application == application, _m.principal.in_(list(principals)))
-            .order_by(_m.position, _m.principal)
-            .limit(1)
-            .scalar_subquery()
+        query = _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal.in_(list(principals)))
+        found = _sealed_mappings_from_rows(
+            self._database.fetch_all(query.order_by(_m.position, _m.principal)), application, principals
         )
-        query = _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal == first_principal)
-        for row, sealed in _sealed_mappings_from_rows(self._database.fetch_all(query), application, principals).values():
-            signer.recall(None, MAPPINGS, {MAPPINGS.row_id(row): row})
-            signer.require(MAPPINGS, row, sealed.envelopes)
-            return _omit_removed_fields(signer, row, sealed)
-        return None
+        require_nothing_lost(self._database, MAPPINGS, _list_read(application, principals, found))  # any of them may be the first
+        return next((_open_mapping(signer, row, sealed, identity) for row, sealed in found.values()), None)
+
+    def disable_lost(self, application: str, principal: str, author: Author) -> None:
+        """Add a lost change that makes any repair leave this mapping disabled."""
+        row = RowId(MAPPINGS.name, (application, principal))
+        with self._database.write_transaction() as connection:
+            connection.signer.may_change_held, found = True, read_found(connection, MAPPINGS, [row])[row]
+            if not any(each.is_disable_request and each.status == "open" for each in found.losses):
+                write_losses(connection, {row: [Loss(RowState(len(found.losses) + 1, "disabled", application, author=author))]})
 
     def put(
         self,
@@ -211,6 +254,7 @@ class MappingRepository(Repository):
         ]
         try:
             with self._database.write_transaction() as connection:
+                connection.signer.may_change_held = all(not each.mapping.enabled and each.envelopes is None for each in changes)
                 if len(writes) > 1:
                     release_accounts(connection, [(application, each.name) for each in writes if each.options.if_version])
                 written = write_entries(connection, "mapping", writes, self._applications)

@@ -18,6 +18,7 @@ from ssod.core.access import normalize_principal
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import credential_place
 from ssod.core.history import Changes
+from ssod.core.lost_rows import held_error
 from ssod.core.mappings import (
     external_id_problem,
     mapping_problem,
@@ -82,11 +83,12 @@ class MappingService(ServiceBase):
     async def list_page(self, call: Call, application_name: str, after: str, limit: int, external_id: str | None) -> list[Mapping]:
         application = await self._policy.load_application(application_name)
         self._authorizer.authorize(call, "list mappings", application, audit=("list mappings", application.name))
+        self._node.rights.require_not_held(application.name)
         exclusive = requires_unique_external_ids(application.type)
         return await self._executor(self._repository.list_page, application.name, after, limit, external_id, exclusive=exclusive)
 
     async def get(self, call: Call, application_name: str, principal: str) -> Mapping:
-        application = await self._policy.load_application(application_name)
+        application = await self._policy.load_served_application(application_name)
         self._authorizer.authorize(call, "read mapping", application, audit=("read mapping", f"{application.name}/{principal}"))
         return (await self._get_stored(application, principal)).mapping
 
@@ -104,8 +106,8 @@ class MappingService(ServiceBase):
 
         If `ciphertexts` is given, the credentials come from there, not from `desired`.
         """
-        application = await self._policy.load_application(application_name)
-        permit = self._authorizer.authorize(call, "manage mappings", application, audit="later")
+        application = await self._policy.load_served_application(application_name)
+        permit = self._authorizer.authorize(call, "manage mappings", application, audit="later", may_be_held=True)
         if ciphertexts is not None:
             place = partial(credential_place, application.name, desired.principal)
             desired = desired._replace(credentials=ciphertexts.decrypt(self._node.keyring_for_decryption(), place))
@@ -115,9 +117,7 @@ class MappingService(ServiceBase):
     async def _put(
         self, permit: Permit, application: Application, desired: MappingSpec, if_version: int | None, *, dry_run: bool
     ) -> MappingWriteResult:
-        stored = await self._executor(
-            self._repository.find_by_principals, application.name, _principal_spellings([desired.principal])
-        )
+        stored = await self._find_stored(application, desired.principal)
         desired = _normalize_mapping_spec(desired, stored)
         before = stored.get(desired.principal)
         require_expected_version(f"the mapping of {desired.principal}", before.mapping.version if before else 0, if_version)
@@ -185,17 +185,15 @@ class MappingService(ServiceBase):
 
     async def put_own(self, call: Call, application_name: str, desired: MappingSpec, *, dry_run: bool) -> MappingWriteResult:
         """Like `put`, for the caller's own mapping. Callers can change `disabled_by_user`, but not `disabled_by_administrator`."""
-        application = await self._policy.load_application(application_name)
-        permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later")
+        application = await self._policy.load_served_application(application_name)
+        permit = self._authorizer.authorize(call, "manage own mapping", application, audit="later", may_be_held=True)
         _require_individual_application(application)
         return await self._replanner.run(partial(self._put_own, permit, application, desired, dry_run=dry_run))
 
     async def _put_own(
         self, permit: Permit, application: Application, desired: MappingSpec, *, dry_run: bool
     ) -> MappingWriteResult:
-        stored = await self._executor(
-            self._repository.find_by_principals, application.name, _principal_spellings([desired.principal])
-        )
+        stored = await self._find_stored(application, desired.principal)
         desired = _normalize_mapping_spec(desired, stored)
         before = stored.get(desired.principal)
         account = before.mapping.external_id if before else None
@@ -229,9 +227,15 @@ class MappingService(ServiceBase):
             )
         return await self._delete(permit, application, mapping, dry_run=dry_run)
 
-    async def _get_stored(self, application: Application, principal: str) -> EncryptedMapping:
+    async def _find_stored(self, application: Application, principal: str) -> dict[str, EncryptedMapping]:
+        """Of an application that the database has lost, only the lost mappings count. The others may belong to a namesake."""
         stored = await self._executor(self._repository.find_by_principals, application.name, _principal_spellings([principal]))
-        if not stored:
+        if application.is_lost and {each.mapping.rejected for each in stored.values()} != {"outdated"}:
+            raise held_error([application.name])
+        return stored
+
+    async def _get_stored(self, application: Application, principal: str) -> EncryptedMapping:
+        if not (stored := await self._find_stored(application, principal)):
             raise MappingNotFound(
                 f"application {application.name} has no mapping of {principal}",
                 next_step=f"list them with `ssoctl mapping list {application.name}`",
@@ -256,6 +260,14 @@ class MappingService(ServiceBase):
     async def _validate_and_write(
         self, permit: Permit, application: Application, before: EncryptedMapping | None, desired: MappingSpec, *, dry_run: bool
     ) -> MappingWriteResult:
+        if before is None or not _only_disables(before.mapping, desired):
+            self._node.rights.require_not_held(application.name)
+        elif before.mapping.rejected == "outdated":
+            if not dry_run:
+                permit.audit("change mapping", f"{application.name}/{desired.principal}")
+                await self._executor(self._repository.disable_lost, application.name, desired.principal, self._author(permit))
+            changed = [] if before.mapping.disabled_by_administrator else ["disabled_by_administrator"]
+            return MappingWriteResult(before.mapping._replace(disabled_by_administrator=True), Changes([], [], []), changed)
         self._validate(application, [desired], {desired.principal: before} if before else {})
         if before is None and desired.external_id is None:
             raise InvalidValue("a new mapping needs an external_id", next_step="name the account in the other system")
@@ -354,6 +366,12 @@ class MappingService(ServiceBase):
         envelopes = encrypt_fields(keyring, place, desired.credentials, self._random)
         key_ids = dict.fromkeys(envelopes, keyring.current.id)
         return MappingChange(result.mapping._replace(key_ids=key_ids), envelopes)
+
+
+def _only_disables(before: Mapping, desired: MappingSpec) -> bool:
+    flags = {desired.disabled_by_user, desired.disabled_by_administrator} - {None}
+    is_same = desired.external_id in {None, before.external_id} and desired.position in {None, before.position}
+    return flags == {True} and is_same and desired.credentials is None
 
 
 def _refuse_if_rejected(application: Application, mapping: Mapping) -> None:

@@ -11,6 +11,7 @@ from ssod.core.ha import health_messages as messages
 from ssod.core.ha import hints
 from ssod.core.ha.grace import GraceFacts, grace_seconds_left
 from ssod.core.ha.state import Attachment, Instant, Mastership, ServerHaState, is_awaiting_next_master
+from ssod.core.lost_rows import describe_held
 from ssod.db.signing.state import RightsState
 from ssod.errors import NoKeyring, Unavailable
 from ssod.node.keyring_holder import KeyringHolder
@@ -272,7 +273,7 @@ class Health:
             )
         problems = [
             self.duplicate_master_warning(),
-            node.view.lost_changes.describe(keyring),
+            node.view.lost_changes.describe(keyring) or describe_held(node.rights.holds),
             node.rights.describe(),
             node.seal.problem,
             node.certificate.renewal_problem,

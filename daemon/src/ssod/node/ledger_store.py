@@ -8,11 +8,11 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from ssod.common.executor import BlockingExecutor
+from ssod.core.decisions import Decisions
 from ssod.core.ha.ledger import Ledger, LedgerRevocation, is_authentic_ledger_record, merge_ledgers
 from ssod.core.ha.lost_changes import LostChanges, find_lost_changes, find_lost_revocations, ledger_from_keyring, required_key_ids
 from ssod.core.ha.own_environment import own_environments
 from ssod.core.ha.state import Mastership
-from ssod.core.newest import find_last_repair
 from ssod.db.ledger_file import LEDGER_READ_ERRORS, read_ledgers, write_ledgers
 from ssod.db.records import Environment, StoredLedger
 from ssod.node.state import Node
@@ -61,10 +61,10 @@ class LedgerStore:
         if ledger == self._node.ledger:
             return False
         # Whoever edits the database can change the environment's id and change it back. That is no repair.
-        before, after = (find_last_repair(each.repairs, each.withdrawals) for each in (self._node.ledger, ledger))
+        before, after = (Decisions(each.repairs, each.withdrawals).last_repair for each in (self._node.ledger, ledger))
         if ledger.environment == self._node.ledger.environment and after > before:
             self._node.rights.forget_seen()
-        self._node.rights.set_decisions(ledger)
+        self._node.rights.set_generation(ledger.repairs)
         self._node.rights.withdraw(ledger.environment, ledger.withdrawals)
         self._node.view.set_ledger(ledger)
         self._node.rights.note_secrets_changed()  # a prune may have been cancelled

@@ -21,12 +21,13 @@ from ssod.common.ports import (
 )
 from ssod.core.crypto.keyring import InvalidKeyring, Keyring
 from ssod.core.ha.ledger import Ledger
+from ssod.core.row_states import Counts
 from ssod.db.records import ServerRecord
 from ssod.errors import MSGSPEC_DECODE_ERRORS, CertificateRevoked, NotEnrolled, NotMaster
 from ssod.node.peer_pools import PEER_CONNECT_TIMEOUT, PeerConnectionPools
 from ssod.schemas.base import ApiAnswer
 from ssod.schemas.decoding import decode_answer
-from ssod.schemas.local_copy import CopiedAuthors, CopiedKeys, CopiedStates
+from ssod.schemas.local_copy import ComparedCopy, CopiedChanges
 from ssod.schemas.peers import DatabaseEpoch, PeerLook
 from ssod.schemas.pending import KeptInCopy
 from ssod.system.tls import TLS_HANDSHAKE_TIMEOUT, TlsPeer, identify_tls_peer
@@ -211,14 +212,11 @@ class PeerClient:
             raise PeerFailed(f"{server.name} sent no keyring")
         return ledger, keyring
 
-    async def list_copied_keys(self, server: ServerRecord, table: str, after: list[str] | None, timeout: float) -> CopiedKeys:
-        return await self._ask(server, "/v1/peer/copy/keys", timeout, {"table": table, "after": after}, CopiedKeys)
+    async def compare_copy(self, server: ServerRecord, timeout: float) -> ComparedCopy:
+        return await self._ask(server, "/v1/peer/copy/compare", timeout, {}, ComparedCopy)
 
-    async def read_copied_states(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedStates:
-        return await self._ask(server, "/v1/peer/copy/states", timeout, {"table": table, "keys": keys}, CopiedStates)
-
-    async def read_copied_authors(self, server: ServerRecord, table: str, keys: list[list[str]], timeout: float) -> CopiedAuthors:
-        return await self._ask(server, "/v1/peer/copy/authors", timeout, {"table": table, "keys": keys}, CopiedAuthors)
+    async def list_copied_changes(self, server: ServerRecord, counts: Counts, after: bytes | None, timeout: float) -> CopiedChanges:
+        return await self._ask(server, "/v1/peer/copy/changes", timeout, {"counts": counts, "after": after}, CopiedChanges)
 
     async def keep_in_copy(
         self, server: ServerRecord, key: tuple[str, str], version: int, updated_at: int, timeout: float

@@ -15,7 +15,6 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
 from ssod.core.field_dates import Dates, FieldDate, require_values_for_dates
 from ssod.core.history import Author
-from ssod.core.newest import newer_row_error
 from ssod.core.pending import PENDING_SUFFIX, Claim, Claimant, Pending, require_claim, require_same_base
 from ssod.core.rights import RowId
 from ssod.db import schema as t
@@ -26,6 +25,7 @@ from ssod.db.config_notes import note_columns, parse_notes
 from ssod.db.database import Repository
 from ssod.db.entries import StoredEntry, read_entries
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, WrittenEntry, delete_entries, write_entries
+from ssod.db.lost_reads import require_nothing_lost
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import CONFIGS
 from ssod.errors import InvalidValue, PendingExists, PendingNotFound
@@ -78,11 +78,9 @@ class _Pair(NamedTuple):
 def _read_both(connection: SigningConnection, key: ConfigKey) -> tuple[StoredEntry | None, StoredEntry | None]:
     """Raises RowNotTrusted if the database has lost a newer version of either, because the target may have that."""
     entries = read_entries(connection, "config", key.application, [key.name, key.of_pending.name])
-    stored = {
-        RowId(CONFIGS.name, tuple(each)): entries[each.name].row if each.name in entries else None for each in (key, key.of_pending)
-    }
-    for row in connection.signer.recall(connection, CONFIGS, stored):
-        raise newer_row_error(row)
+    require_nothing_lost(
+        connection, CONFIGS, {RowId(CONFIGS.name, tuple(each)): entries.get(each.name) for each in (key, key.of_pending)}
+    )
     return entries.get(key.name), entries.get(key.of_pending.name)
 
 

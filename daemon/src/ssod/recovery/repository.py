@@ -129,6 +129,8 @@ class RecoveryRepository(Repository):
             put_mark(connection, "restored")
             put_recovery(connection, now)  # the old environment may still run, so its snapshots must stay
             rename_in_history(connection, keyring, renamed)
+            if renamed:  # under an old name, a record would stand for a row that is lost
+                connection.execute(delete(t.latest_change).where(t.latest_change.c.kind.in_(["mapping", "role_member"])))
             _rename_role_members(connection, renamed)
             _rename_application_principals(connection, renamed)
             return RestoredDatabaseTakeover(

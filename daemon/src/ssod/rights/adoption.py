@@ -34,7 +34,7 @@ class AdoptionService(ServiceBase):
 
     async def adopt_page(self, call: Call, after: str | None, *, dry_run: bool) -> AdoptedRows:
         """Check the next page, and sign the rows that fail. Raises InvalidValue, NoKeyring."""
-        permit = self._authorizer.authorize(call, "manage roles", audit="later")
+        permit = self._authorizer.authorize(call, "manage roles", audit="later", may_be_held=dry_run)
         cursor = _Cursor(0, ()) if after is None else _parse_cursor(after)
         keyring, table = self._node.keyring_for_decryption(), _TABLES[cursor.table]
         page = await self._executor(self._repository.check_page, table, cursor.key or None, ADOPTION_PAGE_ROWS)

@@ -1,7 +1,6 @@
 """Keeps this server's knowledge of signed rows up to date, and reports the rows that it rejects."""
 
 import asyncio
-import itertools
 from contextlib import suppress
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
@@ -9,11 +8,12 @@ from ssod.common.ports import Call
 from ssod.core.access import Caller
 from ssod.core.ha.state import Mastership
 from ssod.core.ha.takeover import SYSTEM_CALLER
+from ssod.core.lost_rows import ROLES
 from ssod.core.rights import CAUSE_DESCRIPTIONS, Cause, RowId
-from ssod.core.withdrawal_keys import RemovedField, find_records
-from ssod.db.changes import Change, transaction_of
+from ssod.core.withdrawal_keys import RemovedField, find_notes
+from ssod.db.changes import APPLICATION_CHANGE_KINDS, Change
 from ssod.db.pagination import Key
-from ssod.db.signing.tables import LARGE_TABLES, SIGNED_TABLES
+from ssod.db.signing.tables import LARGE_TABLES
 from ssod.errors import AuditUnavailable, DatabaseUnavailable
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rights.repository import RightsRepository
@@ -26,8 +26,6 @@ MIN_CHECK_PAUSE_SECONDS = 0.5
 CHECK_BACKOFF_FACTOR = 20
 # A request for the status waits this long for a check (seconds). A table may be locked.
 CHECK_WAIT_SECONDS = 0.5
-# Seconds between two reads of the rows whose change was announced.
-FOLLOW_PAUSE_SECONDS = 0.25
 
 _OWN_CALL = Call(Caller(SYSTEM_CALLER, frozenset()), "")
 
@@ -40,12 +38,12 @@ class RightsMonitor(ServiceBase):
         self._ledger_sync = context.ha.ledger_sync
         self._feed = context.feed
         self._warn = context.warn
-        self._news, self._announced = asyncio.Event(), asyncio.Event()
+        self._news = asyncio.Event()
         self._reported: dict[RowId, Cause] = {}
         self._applied_withdrawals = self._rights.withdrawals
-        self._applied_repair = self._rights.decisions.settled
+        self._applied_repair = self._rights.decisions.last_repair
         self._applied_key_ids: frozenset[bytes] = frozenset()
-        self._changes: set[tuple[str, Change]] = set()  # each with the nonce of its transaction
+        self._applied_holds = set[str]()
         self._cursors: dict[str, Key | None] = {}
         self._check_task: asyncio.Task[None] | None = None
         self._next_check_at = float("-inf")
@@ -55,7 +53,6 @@ class RightsMonitor(ServiceBase):
         loop = asyncio.get_running_loop()
         self._applied_withdrawals, self._applied_key_ids = self._rights.withdrawals, self._rights.signing_key_ids()
         self._rights.subscribe(lambda: loop.call_soon_threadsafe(self._news.set))
-        self._feed.subscribe(self)
 
     async def handle_news(self) -> None:
         await self._news.wait()
@@ -69,12 +66,15 @@ class RightsMonitor(ServiceBase):
         new = dict(withdrawals.items() - applied.items()) if withdrawals is not applied else {}
         has_new_keys = not key_ids <= self._applied_key_ids
         self._applied_withdrawals, self._applied_key_ids = withdrawals, key_ids
-        applied_repair, self._applied_repair = self._applied_repair, self._rights.decisions.settled
+        applied_repair, self._applied_repair = self._applied_repair, self._rights.decisions.last_repair
         is_decided = applied_repair != self._applied_repair
         if is_decided and self._feed.is_connected:
             self._feed.mark_connected()  # any value may be served differently now, and nobody has announced that
-        removed = {each.application for each in find_records(new, RemovedField)}
+        removed = {each.application for each in find_notes(new, RemovedField)}
         self._feed.invalidate([Change(kind, name) for name in removed for kind in ("config", "mapping")])
+        if held := self._applied_holds ^ self._rights.holds.keys():  # a read may have come before the rights had the hold
+            self._applied_holds = set(self._rights.holds)
+            self._feed.invalidate([Change(kind, name) for name in held - {ROLES} for kind in APPLICATION_CHANGE_KINDS])
         if new:
             self._policy.apply_withdrawals(new)  # the read below may hang or fail, and nobody must keep a right in that way
             await self._ledger_sync.publish_withdrawals()
@@ -139,36 +139,3 @@ class RightsMonitor(ServiceBase):
             ended = self._node.clock.monotonic()
             self._next_check_at = ended + max(MIN_CHECK_PAUSE_SECONDS, CHECK_BACKOFF_FACTOR * (ended - started))
         self._report_rejected_rows()
-
-    def invalidate(self, change: Change) -> None:
-        """If this server has seen a row, it must learn of each newer version, even if no program reads that."""
-        if change.kind not in {"config", "mapping"}:
-            return
-        if not change.name or self._rights.seen(RowId(change.kind, (change.application, change.name))) is not None:
-            self._changes.add((transaction_of(change), change))
-            self._announced.set()
-
-    def on_connected(self) -> None:
-        """After a lost connection, a missing row may mean a restore that is still running. So do not read the rows again."""
-
-    def on_disconnected(self) -> None:
-        """See `on_connected`."""
-
-    async def follow_changes(self) -> None:
-        await self._announced.wait()
-        await self.read_announced(FOLLOW_PAUSE_SECONDS)
-
-    async def read_announced(self, pause: float) -> None:
-        self._announced.clear()
-        announced, self._changes = self._changes, set()
-        own = self._rights.list_own_writes()
-        changes = {each for nonce, each in announced if (nonce, RowId(each.kind, (each.application, each.name))) not in own}
-        for kind in ("config", "mapping"):
-            keys: set[Key] = {(each.application, each.name) for each in changes if each.kind == kind and each.name}
-            if applications := {each.application for each in changes if each.kind == kind and not each.name}:
-                keys |= {key for key in self._rights.list_seen(kind) if not applications.isdisjoint({key[0], ""})}
-            remaining = iter(keys)
-            while batch := list(itertools.islice(remaining, ROWS_PER_CHECK)):
-                with suppress(DatabaseUnavailable):  # DatabasePoller reports this
-                    await self._executor(self._repository.follow_changes, SIGNED_TABLES[kind], batch)
-                await asyncio.sleep(pause)  # limits the load on the database while many rows change

@@ -1,13 +1,13 @@
 """Goes through the signed rows of the SSO database: checks them, adopts them, and repairs them after a restore."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
 from sqlalchemy import delete, select, tuple_, update
 
 from ssod.core.crypto.envelope import read_envelope_key_id
-from ssod.core.rights import RowId, Signature
+from ssod.core.rights import RowId
 from ssod.db.applications import without_withdrawn_rights
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
@@ -91,21 +91,6 @@ class RightsRepository(Repository):
                     return InspectedPage(checked, failed, table.row_id(each.row).key)
         return InspectedPage(checked, failed, rows[-1][0] if len(rows) == limit else None)
 
-    def follow_changes(self, table: SignedTable, keys: Collection[Key]) -> None:
-        """Learn the newest signatures of rows whose change was announced. A missing row was deleted, unless it is lost."""
-        state = self._database.rights
-        read_at, missing = state.sequence, {row: state.seen(row) for row in (RowId(table.name, key) for key in keys)}
-        with index_scan_transaction(self._database) as connection:
-            signer = connection.signer
-            for row in read_rows_by_keys(connection, table.table, keys):
-                del missing[row_id := table.row_id(row._mapping)]
-                if (signature := signer.inspect(table, row._mapping).signature) is not None:
-                    state.remember(row_id, signature, read_at, only_if_seen=True)
-            gone = {row: seen for row, seen in missing.items() if seen is not None and seen.content}
-            lost = signer.lost_rows.find(connection, table, dict.fromkeys(gone, 0)) if gone else {}
-        for row_id in gone.keys() - lost.keys():
-            state.remember(row_id, Signature(gone[row_id].signed_at + 1, b""), read_at, only_if_seen=True)
-
     def adopt(self, table: SignedTable, rows: Sequence[InspectedRow]) -> list[InspectedRow]:
         """Sign rows as they were read, and return them. If somebody has changed one since, it gets no valid signature. Leaves out
         those that a server has written since.
@@ -144,6 +129,7 @@ class RightsRepository(Repository):
         keys = tuple_(*table.table.primary_key.columns).in_([tuple(key_of(table, each.row).values()) for each in found])
         with self._database.transaction() as connection:
             lock_environment(connection)
+            connection.signer.may_change_held = True
             rows = [row._mapping for row in connection.execute(select(table.table).where(keys)).all()]
             inspected = [InspectedRow(row, {}, connection.signer.inspect(table, row)) for row in rows]
             repaired = [each for each in inspected if _needs_repair(table, each)]

@@ -14,13 +14,12 @@ continue with the next step.
 
 import asyncio
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import NamedTuple, Protocol
 
 import msgspec
 
-from ssod.common.ports import Call, MasterNoticeResult, PeerFailed
+from ssod.common.ports import Call, MasterNoticeResult
 from ssod.core.clock_watch import time_after
 from ssod.core.crypto.keyring import Keyring, generate_master_secret
 from ssod.core.durations import format_timestamp
@@ -28,7 +27,7 @@ from ssod.core.ha.ledger import LEDGER_KIND_PRUNE, Ledger, LedgerRecord, format_
 from ssod.core.ha.lost_changes import HINT_REPAIR_DATABASE
 from ssod.core.rotation import make_next_canary, predates_removal
 from ssod.db.environment import EnvironmentRepository
-from ssod.db.records import Environment, MasterKeyRecord, NextKey, ServerRecord
+from ssod.db.records import Environment, MasterKeyRecord, NextKey
 from ssod.errors import DatabaseRolledBack, DatabaseUnavailable, NoMasterSecret, RotationRefused, ServerNotFound
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.node.ha.ledger_sync import LEDGER_PULL_TIMEOUT
@@ -38,11 +37,10 @@ from ssod.rotation.old_versions import OldVersionKey
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.rotation.repository import RotationRepository, ValuePlace
 from ssod.system import audit_barrier
+from ssod.write_back.service import WriteBackService
 
 # How long to wait for a server to answer which secret it uses (seconds).
 PEER_KEY_QUERY_TIMEOUT_SECONDS = 10.0
-# Seconds between two questions whether a server has checked its local copy.
-LOCAL_COPY_POLL_SECONDS = 0.1
 # The size of the batches that re-encrypt the last signatures.
 SIGNATURE_BATCH_ROWS = 2000
 UNKNOWN_AGE = "its age is uncertain until the master has seen steady clocks for 24 hours: prune it then, or with --days 0"
@@ -110,10 +108,11 @@ class RotationService(ServiceBase):
         repository: RotationRepository,
         counter: ReEncryptionCounter,
         re_encryption: ReEncryptor,
+        write_back: WriteBackService,
     ) -> None:
         super().__init__(context)
         self._keyring_store, self._ledger_sync = context.ha.keyring_store, context.ha.ledger_sync
-        self._notifier, self._peers, self._copy = context.ha.notifier, context.ha.peers, context.copy
+        self._notifier, self._write_back = context.ha.notifier, write_back
         self._environment = environment
         self._repository = repository
         self._counter = counter
@@ -273,25 +272,7 @@ class RotationService(ServiceBase):
                 return f"{each.name} cannot be asked whether it uses the current one: {each.detail}; bring it back, or remove it"
             if each.key_id != current.hex():
                 return f"{each.name} still uses {each.key_id or 'no secret'}: see `ssoctl status` there"
-        servers = list(self._node.view.enrolled.values())
-        for server, is_ready in zip(servers, await asyncio.gather(*map(self._wait_for_local_copy, servers)), strict=True):
-            if not is_ready:
-                return f"{server.name} has not confirmed that it has re-encrypted the rows that only its local copy has: try again"
         return None
-
-    async def _wait_for_local_copy(self, server: ServerRecord) -> bool:
-        """Whether the server's local copy needs no retired secret. Finding that out takes a moment after a start or a rotation."""
-        with suppress(TimeoutError, PeerFailed):
-            async with asyncio.timeout(PEER_KEY_QUERY_TIMEOUT_SECONDS):
-                while await self._has_rows_to_re_encrypt(server):  # noqa: ASYNC110  another server sends no notice
-                    await asyncio.sleep(LOCAL_COPY_POLL_SECONDS)
-                return True
-        return False
-
-    async def _has_rows_to_re_encrypt(self, server: ServerRecord) -> bool:
-        if server.name == self._node.state.server:
-            return self._copy.has_rows_to_re_encrypt
-        return (await self._peers.read_copied_states(server, "config", [], PEER_KEY_QUERY_TIMEOUT_SECONDS)).has_rows_to_re_encrypt
 
     async def re_encrypt(self, call: Call, after: ValuePlace | OldVersionKey | None, limit: int) -> ReEncryptionBatchResult:
         """Re-encrypt one batch of values or old versions. Raises NotMaster, StaleEpoch, VersionConflict."""
@@ -358,6 +339,7 @@ class RotationService(ServiceBase):
                 await audit_barrier.wait_for_audit_lines()
                 # There may have been no value to re-encrypt, or a server may have signed a row before it learned of the rotation.
                 await self._re_encrypt_signatures(keyring, None)
+                await self._write_back.renew(keyring)
                 tags = sign_ledger_records(
                     [LedgerRecord(LEDGER_KIND_PRUNE, key_id.hex(), format_ledger_time(now)) for key_id in pruned],
                     keyring,

@@ -4,8 +4,7 @@ from ssod.schemas.base import ApiAnswer, Bytes, Time
 
 
 # `problem` says why this server would not serve after a start without the database. `warning` says why the copy gets old.
-# `newer_rows` are the configurations and rights that it has and the database lacks. `awaits_decision`: some server has
-# found such configurations since the last decision.
+# `newer_rows` counts the lost changes about which nobody has decided, and `awaits_decision` says whether there are any.
 class LocalCopy(ApiAnswer, frozen=True, kw_only=True):
     works: bool
     problem: str | None = None
@@ -21,10 +20,10 @@ def describe_copy_age(copy: LocalCopy) -> list[str]:
     return [f"its local copy is from {copy.current_at}, and gets old: {copy.warning}"] if copy.works and copy.warning else []
 
 
-# `rows` are newer in a copy than in the database. Of `older` ones, a copy has a version that belongs into the history. `skipped`
-# ones cannot be written back. `deleted` and `destroyed` ones were removed after the state that the database has.
-# `silent_servers` may have more. Of `outdated` ones, a server has seen a newer version that no copy can write back.
-# `written_since` names the first ones that were written after the restore.
+# `rows` are lost rows that are newer than the database's. Of `older` ones, a lost version belongs into the history. `skipped` ones
+# cannot be written back. `deleted` and `destroyed` ones were removed after the state that the database has. `silent_servers` may
+# have more. Of `outdated` ones, no server has the newest version. `written_since` were changed again after the restore.
+# `disabled` mappings stay disabled, whatever the decision is.
 class NewerRows(ApiAnswer, frozen=True, kw_only=True):
     rows: list[str] = []
     skipped: list[str] = []
@@ -34,48 +33,22 @@ class NewerRows(ApiAnswer, frozen=True, kw_only=True):
     destroyed: list[str] = []
     outdated: list[str] = []
     written_since: list[str] = []
+    disabled: list[str] = []
 
     @property
     def needs_decision(self) -> bool:
-        return bool(self.rows or self.older or self.skipped or self.deleted or self.destroyed)
+        lists = self.rows, self.older, self.skipped, self.deleted, self.destroyed, self.outdated, self.written_since, self.disabled
+        return any(lists)
 
 
-# The times are microseconds since 1970, or 0. A row with lost states is listed twice, because its times may be the database's.
-class CopiedKey(ApiAnswer, frozen=True, kw_only=True):
-    key: list[str]
-    signed_at: int
-    deleted_at: int
+# `is_complete` is null while the comparison goes on, and false if the server cannot use the database or its copy.
+class ComparedCopy(ApiAnswer, frozen=True, kw_only=True):
+    is_complete: bool | None
 
 
-class CopiedKeys(ApiAnswer, frozen=True, kw_only=True):
-    keys: list[CopiedKey]
-    last: list[str] | None
-
-
-# core/newest.py describes the fields.
-class CopiedState(ApiAnswer, frozen=True, kw_only=True):
-    stamp: int
-    rank: int
-    identity: int | None
-    version: int
-    at: int
-    row: Bytes | None
-    is_lost: bool
-
-
-class CopiedStates(ApiAnswer, frozen=True, kw_only=True):
-    states: list[list[CopiedState]]
-    has_rows_to_re_encrypt: bool
-
-
-# `at` names the state, as in CopiedState. The last two fields are those of an Origin (core/history.py).
-class CopiedAuthor(ApiAnswer, frozen=True, kw_only=True):
-    at: int
-    caller: str
-    server: str
-    first_version: int
-    made_at: int
-
-
-class CopiedAuthors(ApiAnswer, frozen=True, kw_only=True):
-    authors: list[CopiedAuthor]
+# `states` are rows with their states (core/row_states.py), as MessagePack. `last` is null after the last page. The server has all
+# changes up to `counts`.
+class CopiedChanges(ApiAnswer, frozen=True, kw_only=True):
+    states: Bytes
+    last: Bytes | None
+    counts: dict[str, int]

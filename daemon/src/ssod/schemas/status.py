@@ -7,7 +7,7 @@ import msgspec
 from ssod.core.backups import BackupFileState
 from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK
 from ssod.core.ha.state import Attachment, Mastership
-from ssod.core.rights import LOST_CHANGES
+from ssod.core.lost_rows import describe_held
 from ssod.schemas.base import ApiAnswer, KeyId, Sha256Hex, Time
 from ssod.schemas.local_copy import LocalCopy, describe_copy_age
 from ssod.schemas.master import Candidate, MastershipManagedBy, Pause, PromotionMode
@@ -154,15 +154,15 @@ class Status(ApiAnswer, frozen=True, kw_only=True):
     takeovers: Takeovers | None = None
     rollback: Rollback | None = None
     rights: RightsStatus
+    held: list[str] = []
     snapshots: SnapshotStatus | None = None
     local_copy: LocalCopy | None = None
     forgotten_changes: ForgottenChanges = msgspec.field(default_factory=ForgottenChanges)
 
 
 def describe_copy_concerns(status: Status) -> list[str]:
-    copy = status.local_copy
+    copy, concerns = status.local_copy, list(filter(None, [describe_held(status.held)]))
     if copy is None:
-        return []
+        return concerns
     problems = [] if copy.works else [f"it would not work without the database, because {copy.problem}"]
-    losses = [f"the SSO database has lost {LOST_CHANGES}"] if copy.newer_rows or copy.awaits_decision else []
-    return problems + describe_copy_age(copy) + losses
+    return problems + describe_copy_age(copy) + concerns

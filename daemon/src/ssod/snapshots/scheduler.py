@@ -274,7 +274,7 @@ class SnapshotScheduler(ServiceBase):
             self._checkpoint,
             self._highest_counter,
             accepts_loss,
-            node.clock_guard.is_expiry_paused,
+            node.clock_guard.is_expiry_paused or node.rights.has_lost_changes,
             node.clock_guard.earliest_database_time(),
             self._missed,
             min(MIN_SILENCE_LIMIT * 2 ** min(self._backoff.failures, 10), MAX_SILENCE_LIMIT),

@@ -54,7 +54,7 @@ class _NodeMetricsCollector(Collector):
             (
                 "ssod_database_losses",
                 "How many changes the SSO database has lost in a rollback.",
-                len(node.view.lost_changes.losses),
+                len(node.view.lost_changes.losses) + len(node.rights.holds),
             ),
             (
                 "ssod_secrets_missing",
@@ -219,7 +219,7 @@ class _CopyMetricsCollector(Collector):
             ),
             (
                 "ssod_local_copy_newer_rows",
-                "Configurations and rights that the local copy has and the database lacks.",
+                "Lost changes about which nobody has decided.",
                 copy.newer_rows,
             ),
         ):

@@ -159,6 +159,7 @@ class StatusReporter(ServiceBase):
             else None,
             standbys=standbys,
             takeovers=takeovers_answer(node),
+            held=sorted(node.rights.holds),
             rollback=self._rollback_status(),
             rights=RightsStatus(
                 checked=True,

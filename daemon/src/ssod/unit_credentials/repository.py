@@ -1,20 +1,24 @@
 """Reads and writes the grants for systemd units in the SSO database. A grant says which value a unit gets, and under which name."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from sqlalchemy import Connection, select
 
 from ssod.core.history import UNKNOWN_AUTHOR, Author
-from ssod.core.newest import RowState, newer_row_error
-from ssod.core.rights import RowId, row_right
+from ssod.core.lost_rows import lost_row_error
+from ssod.core.rights import RowId
+from ssod.core.row_states import RowState
 from ssod.core.units import unit_names_overlap
 from ssod.db import schema as t
+from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
 from ssod.db.grant_writer import add_grant, add_grant_deletion, grant_from_row
 from ssod.db.history import HistoryWriter
+from ssod.db.lost_reads import ReadRows, find_lost, require_nothing_lost
 from ssod.db.records import UnitCredential
 from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import UNIT_GRANTS
 from ssod.errors import UnitCredentialNotFound, UnitCredentialTaken
 
@@ -68,45 +72,38 @@ def valid_grants(connection: SigningConnection, rows: Iterable[Any]) -> list[Uni
     return [grant_from_row(row._mapping) for row, verdict in verdicts if verdict.grants]
 
 
-def _find_lost(connection: SigningConnection, application: str, unit: str, credential: str) -> RowState | None:
-    """A grant of this application that only the local copy has."""
-    row = RowId(UNIT_GRANTS.name, (unit, credential))
-    lost = connection.signer.recall(connection, UNIT_GRANTS, {row: None}).get(row)
-    return lost if lost is not None and lost.row is not None and lost.row.columns["application"] == application else None
-
-
-def _withdraw_lost_sources(
-    connection: SigningConnection, application: str, unit: str, credential: str, *, dry_run: bool
-) -> list[UnitCredential]:
-    """The lost grants of this application that the ledger names."""
-    below = f"{row_right(RowId(UNIT_GRANTS.name, (unit, credential)))}/{application}"
-    sources = (each.removeprefix(f"{below}/") for each in connection.signer.withdraw_lost_rights(below, dry_run=dry_run))
-    return [UnitCredential(unit, credential, application, *each.rsplit("/", 1)) for each in sources]
+def open_first_copied(
+    units: Sequence[str], signer: RowSigner, states: Mapping[RowId, RowState]
+) -> tuple[UnitCredential, int | None]:
+    """Like `UnitCredentialRepository.find`, for the grants in a local copy. It also returns the identity of the application."""
+    for state in (each for unit in units for row, each in states.items() if row.key[0] == unit):
+        if state.row is not None and signer.check(UNIT_GRANTS, state.row.columns).grants:
+            return grant_from_row(state.row.columns), state.identity
+    raise LookupError
 
 
 class UnitCredentialRepository(Repository):
     def require_not_lost(self, application: str, unit: str, credential: str) -> None:
         """Whoever hears that a grant does not exist would not withdraw it. Raises RowNotTrusted."""
-        with self._database.read_only_connection() as connection:
-            is_named = bool(_withdraw_lost_sources(connection, application, unit, credential, dry_run=True))
-            may_be_lost = is_named or connection.signer.decisions.has_unnamed_lost_rights(application)
-            if may_be_lost or _find_lost(connection, application, unit, credential) is not None:
-                raise newer_row_error(RowId(UNIT_GRANTS.name, (unit, credential)))
+        row = RowId(UNIT_GRANTS.name, (unit, credential))
+        lost = find_lost(self._database, UNIT_GRANTS, {row: None}).get(row)
+        if lost is not None and lost.newest.application == application and not lost.newest.is_deletion:
+            raise lost_row_error(row)
 
     def find(self, units: Sequence[str], credential: str) -> UnitCredential:
         """The grant of this credential to the first of `units` that has one. Raises UnitCredentialNotFound, RowNotTrusted."""
         condition = t.unit_credential.c.unit.in_(units) & (t.unit_credential.c.credential == credential)
         with self._database.read_only_connection() as connection:
-            rows = connection.execute(select(t.unit_credential).where(condition))
+            rows = connection.execute(select(t.unit_credential).where(condition)).all()
             # Compare the names again: the database could answer with another grant, which has a valid signature.
             grants = {grant.unit: grant for grant in valid_grants(connection, rows) if grant.credential == credential}
-            if (found := next((unit for unit in units if unit in grants), None)) is None:
-                raise _grant_not_found_error(units[0], credential)
+            found = next((unit for unit in units if unit in grants), None)
             # An instance whose own grant is lost must not get the value of its template.
-            missing = {RowId(UNIT_GRANTS.name, (unit, credential)): None for unit in units[: units.index(found)]}
-            for row, lost in connection.signer.recall(connection, UNIT_GRANTS, missing).items() if missing else ():
-                if lost.row is not None and connection.signer.is_served(lost):
-                    raise newer_row_error(row)
+            stored: ReadRows = {UNIT_GRANTS.row_id(each._mapping): (each._mapping, {}) for each in rows}
+            asked = [RowId(UNIT_GRANTS.name, (unit, credential)) for unit in units[: units.index(found) + 1 if found else None]]
+            require_nothing_lost(connection, UNIT_GRANTS, {row: stored.get(row) for row in asked})
+        if found is None:
+            raise _grant_not_found_error(units[0], credential)
         return grants[found]
 
     def list_grants(self, application: str, **only: str) -> list[UnitCredential]:
@@ -123,8 +120,6 @@ class UnitCredentialRepository(Repository):
                 select(t.unit_credential).where(_unit_grant_condition(grant.unit, grant.credential))
             ).one_or_none()
             changed = row is None or valid_grants(connection, [row]) != [grant]
-            lost = _withdraw_lost_sources(connection, grant.application, grant.unit, grant.credential, dry_run=True)
-            changed |= any(each != grant for each in lost)
             if changed and not dry_run:
                 history = HistoryWriter(connection, author)
                 add_grant(history, grant, None if row is None else row._mapping, is_undelete=is_undelete)
@@ -137,18 +132,22 @@ class UnitCredentialRepository(Repository):
         """Delete a grant, and return it. Raises UnitCredentialNotFound."""
         condition = _unit_grant_condition(unit, credential) & (t.unit_credential.c.application == application)
         with self._database.write_transaction() as connection:
+            signer, row_id = connection.signer, RowId(UNIT_GRANTS.name, (unit, credential))
             row = connection.execute(select(t.unit_credential).where(condition)).mappings().one_or_none()
-            if row is None:
-                if (lost := _find_lost(connection, application, unit, credential)) is None or lost.row is None:
-                    if named := _withdraw_lost_sources(connection, application, unit, credential, dry_run=dry_run):
-                        return named[0]
-                    if connection.signer.decisions.has_unnamed_lost_rights(application):
-                        raise newer_row_error(RowId(UNIT_GRANTS.name, (unit, credential)))
-                    raise _grant_not_found_error(unit, credential)
-                connection.signer.withdraw([] if dry_run else [row_right(UNIT_GRANTS.row_id(lost.row.columns))], lost.stamp)
-                return grant_from_row(lost.row.columns)
-            if not dry_run:
-                history = HistoryWriter(connection, author)
-                add_grant_deletion(history, row)
-                history.rows.send(connection)
-            return grant_from_row(row)
+            signer.may_change_held, lost = (
+                True,
+                find_lost(connection, UNIT_GRANTS, {row_id: None if row is None else (row, {})}).get(row_id),
+            )
+            signer.sign_after(row_id, lost.newest.stamp if lost is not None else 0)
+            if row is not None:
+                if not dry_run:
+                    history = HistoryWriter(connection, author)
+                    add_grant_deletion(history, row)
+                    history.rows.send(connection)
+                return grant_from_row(row)
+            if lost is None or lost.newest.row is None or lost.newest.application != application:
+                raise _grant_not_found_error(unit, credential)
+            if not dry_run:  # the database has lost it
+                signer.delete(UNIT_GRANTS, lost.newest.row.columns)
+                announce_changes(connection, Change("unit-credential", application, f"{unit}/{credential}"))
+            return grant_from_row(lost.newest.row.columns)

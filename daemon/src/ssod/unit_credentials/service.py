@@ -4,11 +4,12 @@ name.
 
 import re
 from datetime import datetime
+from functools import partial
 
 from ssod.access.authorizer import NO_ROLE_REQUIRED
 from ssod.applications.config_reader import ConfigReader
 from ssod.common.cache import Cache, CacheLimits
-from ssod.common.ports import Call
+from ssod.common.ports import Call, NotInCopy
 from ssod.core.limits import MAX_UNIT_AND_CREDENTIAL_LENGTH
 from ssod.core.names import require_valid_name
 from ssod.core.rights import RowId
@@ -18,7 +19,7 @@ from ssod.db.changes import Change
 from ssod.db.records import Application, UnitCredential
 from ssod.errors import Forbidden, InvalidValue, UnitCredentialNotFound
 from ssod.node.context import ServiceBase, ServiceContext
-from ssod.unit_credentials.repository import UnitCredentialRepository
+from ssod.unit_credentials.repository import UnitCredentialRepository, open_first_copied
 
 MAX_GRANT_CACHE_ENTRIES = 2000
 ESTIMATED_CACHED_GRANT_BYTES = 1000
@@ -90,8 +91,8 @@ class UnitCredentialService(ServiceBase):
         return await self._executor(self._repository.put, grant, self._author(permit), dry_run=dry_run)
 
     async def delete_grant(self, call: Call, application_name: str, unit: str, credential: str, *, dry_run: bool) -> UnitCredential:
-        application = await self._policy.load_application(application_name)
-        permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later")
+        application = await self._policy.load_served_application(application_name)
+        permit = self._authorizer.authorize(call, "manage unit credentials", application, audit="later", may_be_held=True)
         if not dry_run:
             permit.audit("delete unit credential", f"{application.name}: {credential} of {unit}")
         return await self._executor(
@@ -127,9 +128,9 @@ class UnitCredentialService(ServiceBase):
             return grant, (await self._policy.load_application(grant.application)).identity
 
         async def load_copy() -> tuple[_CachedGrant, datetime]:
-            grant, as_of = await self._copy.read(rows, lambda copy: UnitCredentialRepository(copy).find(units, credential))
-            identity = (await self._policy.load_application(grant.application)).identity
-            await self._copy.read([RowId("unit_credential", (grant.unit, credential))], lambda _unused: None, identity)
+            (grant, identity), as_of = await self._copy.read(rows, partial(open_first_copied, units))
+            if identity != (await self._policy.load_application(grant.application)).identity:
+                raise NotInCopy("its local copy has the grant of another application with this name")
             return (grant, identity), as_of
 
         while True:

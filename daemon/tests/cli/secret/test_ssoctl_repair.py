@@ -11,6 +11,11 @@ KEY = "ab" * 16
 ROTATION = f"the rotation to secret {KEY}"
 
 
+@pytest.fixture(autouse=True)
+def _finished_rotation(fake: FakeSsod) -> None:
+    fake.answers["GET /v1/secret/rotation"] = {"values": {}, "left": 0}
+
+
 def test_repair_fails_and_lists_its_changes_if_a_secret_is_missing(fake: FakeSsod, ssoctl: Ssoctl) -> None:
     repaired = {"changed": True, "repaired": ["the revocation of s1"]}
     fake.answers["POST /v1/master/repair"] = repaired | {"lost": [ROTATION], "missing_key_ids": [KEY]}
@@ -45,17 +50,19 @@ def test_report_has_three_lists(fake: FakeSsod, ssoctl: Ssoctl) -> None:
 
 
 @pytest.mark.parametrize(
-    "noticed",
+    ("noticed", "lost"),
     [
-        {"local_copy": {"works": True, "newer_rows": 2}},
-        {"local_copy": {"works": True, "awaits_decision": True}},
-        {"rights": {"checked": True, "ever_checked": True, "rejected": 1, "put_back": 1}},
+        ({"held": ["", "erp"]}, "changes of the roles, application erp"),
+        ({"rights": {"checked": True, "ever_checked": True, "rejected": 1, "put_back": 1}}, "changes of values or rights"),
     ],
 )
-def test_every_sign_of_a_restore_leads_to_one_runbook(fake: FakeSsod, ssoctl: Ssoctl, noticed: dict[str, object]) -> None:
+def test_every_sign_of_a_restore_leads_to_one_command(
+    fake: FakeSsod, ssoctl: Ssoctl, noticed: dict[str, object], lost: str
+) -> None:
     fake.answers["GET /v1/status"] = status_document() | noticed
     printed = " ".join(ssoctl("status").out.split())
-    assert "DATABASE HAS LOST changes of values or rights: see docs/runbooks/rolled-back.md" in printed
+    assert f"DATABASE HAS LOST {lost} next on m1: ssoctl database repair" in printed
+    assert "docs/runbooks/rolled-back.md" in printed
     assert ("ROWS REJECTED" in printed, "LOCAL COPY" in printed) == (False, False)
 
 
@@ -64,4 +71,12 @@ def test_status_lists_every_loss_and_missing_secret(fake: FakeSsod, ssoctl: Ssoc
         "rollback": {"lost": [ROTATION], "missing_key_ids": [KEY], "sentence": "x"}
     }
     lines = [" ".join(line.split()) for line in ssoctl("status").out.splitlines()]
-    assert {f"DATABASE HAS LOST {ROTATION}: see docs/runbooks/rolled-back.md", f"MISSING SECRET {KEY}"} <= set(lines)
+    assert {f"DATABASE HAS LOST {ROTATION}", f"MISSING SECRET {KEY}"} <= set(lines)
+
+
+def test_status_names_the_real_master_and_not_that_of_the_dump(fake: FakeSsod, ssoctl: Ssoctl) -> None:
+    status = fake.answers["GET /v1/status"] = status_document() | {"rollback": {"lost": ["the change of master in epoch 99"]}}
+    status["server"] |= {"master": "m2", "epoch": 99}
+    printed = " ".join(ssoctl("status").out.split())
+    assert "master m2, epoch 99; the restored database still says m1" in printed
+    assert "next on m2: ssoctl database repair" in printed

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import json
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,7 @@ from fake_ssod import FakeSsod, Reply, Request, ok, problem
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import ENVIRONMENT, KEY, OLD_KEY, master_document
 
-from ssod.cli.secret.rotation import RE_ENCRYPT_BATCH_SIZE
+from ssod.cli.secret.re_encryption import RE_ENCRYPT_BATCH_SIZE
 
 BACKUP = b"age-encryption.org/v1\n\x00\xff"
 DIGEST = hashlib.sha256(BACKUP).hexdigest()
@@ -76,6 +77,17 @@ def master(fake: FakeSsod) -> FakeMaster:
 @pytest.fixture
 def arguments(tmp_path: Path) -> list[str]:
     return ["secret", "rotate", "--output", str(tmp_path / "b.age"), "--recipient", "age1" + "q" * 58, "--yes", "--rate", "0"]
+
+
+@pytest.mark.parametrize("damaged", [[], [PLACE]])
+def test_repair_finishes_the_re_encryption(master: FakeMaster, ssoctl: Ssoctl, damaged: list[dict[str, str]]) -> None:
+    """The playbooks read its JSON, and must go on despite a damaged value."""
+    repaired = {"changed": True, "repaired": ["the rotation"], "lost": [], "missing_key_ids": []}
+    master.fake.answers["POST /v1/master/repair"], master.damaged = repaired, damaged
+    assert (ssoctl("database", "repair", "--dry-run").code, master.left) == (0, 1500)
+    result = ssoctl("database", "repair", "--json")
+    assert (result.code, json.loads(result.out), master.left) == (0, repaired, len(damaged))
+    assert ("cannot be decrypted" in result.err) == bool(damaged)
 
 
 def test_rotation_does_its_steps_in_order(master: FakeMaster, ssoctl: Ssoctl, arguments: list[str]) -> None:

@@ -34,7 +34,7 @@ def test_complete_rebuild_lists_what_is_back_and_what_is_lost() -> None:
     assert report(SERVERS).splitlines()[:3] == [
         "the cluster is rebuilt, and every server refuses c1",
         "  brought back from a local copy: billing/a",
-        "changes that reached only c1 are lost: mappings, deletions, and what no local copy has",
+        "changes that reached only c1 are lost: deletions, and what no local copy has",
     ]
 
 

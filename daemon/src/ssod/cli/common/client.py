@@ -129,15 +129,20 @@ class SsodClient:
                 raise
             return None
 
-    def post_read_only(self, path: str, body: Body, response_type: type[T]) -> Response[T]:
+    def post_read_only(self, path: str, body: Body, response_type: type[T], timeout: float = CHANGE_TIMEOUT_SECONDS) -> Response[T]:
         """Send a POST that changes nothing, such as a decryption."""
-        return self._request("POST", path, body, response_type, timeout=CHANGE_TIMEOUT_SECONDS)
+        return self._request("POST", path, body, response_type, timeout=timeout)
 
     def preview_change(self, method: str, path: str, body: Body, response_type: type[T]) -> Response[T]:
         """Ask what a change would do. Only for routes that have the parameter `dry_run`."""
         return self._request(
             method, f"{path}{'&' if '?' in path else '?'}dry_run=true", body, response_type, timeout=CHANGE_TIMEOUT_SECONDS
         )
+
+    def post_long_change(self, path: str, body: Body, response_type: type[T], step: ChangeStep, timeout: float) -> Response[T]:
+        """Like `send_change`, for work whose time grows with the data."""
+        with self._steps.track(step):
+            return self._request("POST", path, body, response_type, timeout=timeout, step=step)
 
     def send_change(
         self, method: str, path: str, body: Body, response_type: type[T], step: ChangeStep, *, dry_run: bool = False

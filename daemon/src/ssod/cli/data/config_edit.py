@@ -56,7 +56,7 @@ class ConfigEdit:
 
         Return None if the person has changed nothing.
         """
-        # Nobody should type in vain: without the right to write, or over values of which the database has lost newer ones.
+        # Nobody should type in vain: without the right to write, or while the application is held.
         self._client.preview_change("PUT", self._path, {"properties": self._stored, "if_version": self._version}, ConfigWritten)
         body, notes, has_failed = write_values(self._stored.items()).encode(), list[str](), False
         with open_editor("values.yml") as editor:

@@ -3,30 +3,22 @@ stopped.
 """
 
 import time
-from collections.abc import Iterator
 from typing import Annotated
 
 import typer
 
 from ssod.cli.common.client import api_path
-from ssod.cli.common.errors import CommandRefused
 from ssod.cli.common.files import check_output_path
 from ssod.cli.common.options import AsJson, DryRun, Yes
-from ssod.cli.common.output import echo, print_indented_json, print_json_or_table, warn
-from ssod.cli.common.progress import progress_bar
+from ssod.cli.common.output import echo, print_indented_json, print_json_or_table
 from ssod.cli.common.prompts import confirm
 from ssod.cli.common.session import CliSession, get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.common.tables import rotation_table
 from ssod.cli.secret import backup_file
 from ssod.cli.secret.backup_keys import BackupProtection, OutputFile, PassphraseFile, Recipients, Reminder, read_backup_protection
-from ssod.schemas.secret import Prepared, Pruned, RenewedValues, Rotation, Switched, ValuePlace
-
-SHOW_ROTATION_COMMAND = "ssoctl secret rotation"
-RE_ENCRYPT_BATCH_SIZE = 1000
-# Re-encrypt all values in at most this many passes. A pass skips a value that somebody is writing at that moment. If this value is
-# still encrypted with an old secret afterwards, the next pass re-encrypts it.
-MAX_RE_ENCRYPT_PASSES = 10
+from ssod.cli.secret.re_encryption import DEFAULT_RATE, SHOW_ROTATION_COMMAND, incomplete_error, re_encrypt_all
+from ssod.schemas.secret import Prepared, Pruned, Rotation, Switched
 
 Rate = Annotated[
     int,
@@ -58,7 +50,7 @@ def rotate(  # noqa: PLR0913  the parameters are the flags
             "--without", metavar="SERVER", help="Rotate even if this server does not have the next secret; can be repeated."
         ),
     ] = None,
-    rate: Rate = 12_000,
+    rate: Rate = DEFAULT_RATE,
     yes: Yes = False,
 ) -> None:
     """Rotate the master secret: generate, back up, distribute, switch, re-encrypt. Requests continue to work.
@@ -97,52 +89,10 @@ def _switch_to_new_secret(session: CliSession, output: OutputFile, protection: B
 
 
 def _re_encrypt_all(session: CliSession, rate: int) -> None:
-    path = api_path("secret", "rotation")
-    remaining = session.client.get(path, Rotation).document.left
-    started, count = time.monotonic(), 0
-    earlier_steps = list(session.steps.done)
-    damaged: list[ValuePlace] = []
-    with progress_bar(remaining, "values") as advance:
-        for _unused in range(MAX_RE_ENCRYPT_PASSES):
-            damaged = []
-            for batch in _re_encrypt_batches(session):
-                count += batch.renewed
-                damaged += batch.damaged
-                for old in batch.unreadable:
-                    warn(f"version {old.field} of {old.application}/{old.owner} is damaged, and was marked as unreadable")
-                # After an interruption, report one line for all batches together.
-                session.steps.done[:] = [*earlier_steps, ChangeStep(f"{count} values were re-encrypted", SHOW_ROTATION_COMMAND)]
-                advance(count, count)
-                _sleep_to_limit_rate(started, count, rate)
-            remaining = session.client.get(path, Rotation).document.left
-            if remaining <= len(damaged):
-                break
-    for place in damaged:
-        warn(f"{place.kind} {place.application}/{place.owner}, field {place.field} cannot be decrypted, and was not changed")
-    if remaining:
-        raise CommandRefused(
-            f"{remaining} values are still encrypted with a retired secret, which stays in the keyring",
-            conditions=[f"{len(damaged)} of them are damaged and cannot be decrypted"] if damaged else [],
-            next_step="write the damaged values again, then repeat this command" if damaged else "run this again",
-        )
-    echo(f"5/5 {count} values were re-encrypted in {time.monotonic() - started:.1f} s; none is under a retired secret")
-
-
-def _re_encrypt_batches(session: CliSession) -> Iterator[RenewedValues]:
-    after = None
-    step = ChangeStep("a batch of values was re-encrypted", SHOW_ROTATION_COMMAND)
-    while True:
-        body = {"after": after, "limit": RE_ENCRYPT_BATCH_SIZE}
-        batch = session.client.send_change("POST", api_path("secret", "rotation", "renew"), body, RenewedValues, step).document
-        yield batch
-        if batch.last is None:
-            return
-        after = batch.last
-
-
-def _sleep_to_limit_rate(started: float, count: int, rate: int) -> None:
-    if rate:
-        time.sleep(max(0.0, started + count / rate - time.monotonic()))  # the caller asked for this rate, to spare the database
+    started, result = time.monotonic(), re_encrypt_all(session, rate)
+    if result.left:
+        raise incomplete_error(result)
+    echo(f"5/5 {result.renewed} values were re-encrypted in {time.monotonic() - started:.1f} s; none is under a retired secret")
 
 
 def prune(

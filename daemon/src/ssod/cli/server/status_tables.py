@@ -10,7 +10,8 @@ from ssod.cli.common.client import GET_TIMEOUT_SECONDS
 from ssod.cli.common.tables import build_table, format_key_id, format_number, format_yes_no, key_value_table
 from ssod.cli.server.cluster import Obstacle, lacks_quorum
 from ssod.core.backups import is_backup_file_lost
-from ssod.core.rights import LOST_CHANGES, ROLLED_BACK_RUNBOOK
+from ssod.core.lost_rows import describe_holds
+from ssod.core.rights import ROLLED_BACK_RUNBOOK
 from ssod.schemas.local_copy import describe_copy_age
 from ssod.schemas.pending import describe_forgotten_changes
 from ssod.schemas.repair import Rollback
@@ -25,7 +26,6 @@ if TYPE_CHECKING:
 
 def status_table(status: Status, obstacles: Sequence[Obstacle] = ()) -> Table:
     server = status.server
-    environment = status.environment
     database = status.database
     eligibility = "may become master" if server.may_become_master else "may not become master"
     problem = "READ-ONLY" if "read-only" in (database.detail or "") else "NOT reachable"
@@ -48,7 +48,7 @@ def status_table(status: Status, obstacles: Sequence[Obstacle] = ()) -> Table:
     rows += [("SORT ORDER CHANGED", database.collation_problem)] if database.collation_problem else []
     rows += [("NOT FIT as master", reason) for reason in server.unfit]
     rows += _restore_status_rows(status)
-    rows += _rights_status_rows(status.rights) + _environment_status_rows(environment) + _takeover_status_rows(status)
+    rows += _rights_status_rows(status.rights) + _environment_status_rows(status) + _takeover_status_rows(status)
     rows += _snapshot_status_rows(status)
     rows += [("PENDING", each) for each in describe_forgotten_changes(status.forgotten_changes)]
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
@@ -57,11 +57,16 @@ def status_table(status: Status, obstacles: Sequence[Obstacle] = ()) -> Table:
 
 def _restore_status_rows(status: Status) -> list[tuple[str, str | None]]:
     """Each server notices a restore in its own way, and all must name the same cause."""
-    rollback, copy = status.rollback or Rollback(), status.local_copy
-    lost = [f"{each}: see {ROLLED_BACK_RUNBOOK}" for each in rollback.lost]
-    if (copy and (copy.newer_rows or copy.awaits_decision)) or (status.rights and status.rights.put_back):
-        lost.append(LOST_CHANGES)
-    return [*(("DATABASE HAS LOST", each) for each in lost), *(("MISSING SECRET", each) for each in rollback.missing_key_ids)]
+    rollback = status.rollback or Rollback()
+    lost = [*rollback.lost, *([describe_holds(status.held)] if status.held else [])]
+    if status.rights and status.rights.put_back and not status.held:
+        lost.append("changes of values or rights")
+    rows: list[tuple[str, str | None]] = [("DATABASE HAS LOST", each) for each in lost]
+    rows += [("MISSING SECRET", each) for each in rollback.missing_key_ids]
+    if lost:
+        master = status.server.master or "the server that is to be the master"
+        rows += [("next", f"on {master}: ssoctl database repair --newer-rows restore --dry-run"), ("runbook", ROLLED_BACK_RUNBOOK)]
+    return rows
 
 
 def _local_copy_status_rows(status: Status) -> list[tuple[str, str | None]]:
@@ -148,14 +153,20 @@ def _format_mastership_manager(server: ThisServer) -> str:
     return f"managed by the cluster, which has {'given' if server.mandate else 'not given'} it to this server"
 
 
-def _environment_status_rows(environment: Environment | None) -> list[tuple[str, str | None]]:
+def _environment_status_rows(status: Status) -> list[tuple[str, str | None]]:
+    environment, server = status.environment, status.server
     if environment is None:
         return [("environment", "not known while the database cannot be reached")]
     disabled = [("SSO", f"DISABLED everywhere since {environment.disabled_at}")] if environment.disabled_at else []
+    master = f"{environment.master or 'none'}, epoch {environment.epoch}"
+    if server.epoch > environment.epoch:
+        master = f"{server.master or 'none'}, epoch {server.epoch}; the restored database still says {master}"
+    else:
+        master += _format_since(environment.epoch_since)
     return [
         ("environment", environment.id),
         *disabled,
-        ("master", f"{environment.master or 'none'}, epoch {environment.epoch}{_format_since(environment.epoch_since)}"),
+        ("master", master),
         ("current key id", environment.current_key_id),
         ("backup", _describe_backup(environment)),
     ]

@@ -65,7 +65,7 @@ class Ledger(msgspec.Struct, frozen=True, dict=True):
     """What a server has seen of one environment. `epoch` is the highest one, and `master` is the master of that epoch.
 
     The last four fields never pass through the database. `withdrawals` are the rights that were taken away (core/rights.py).
-    `repairs` is the generation (core/newest.py): it rises with each `keep` or `discard` after a restore. `discards` rises with
+    `repairs` is the generation (core/decisions.py): it rises with each `keep` or `discard` after a restore. `discards` rises with
     the latter. It is not in the digest, which must agree with that of 0.5.0.
     """
 

@@ -23,9 +23,10 @@ HINT_FIND_MISSING_SECRET = "start a server that has the secret, or restore a bac
 
 # Earlier versions delete the row of an expired certificate, which is no rollback. The database's clock may be ahead by this much.
 MAX_DATABASE_CLOCK_LEAD = timedelta(hours=1)
-# A sentence names at most this many losses.
-MAX_LISTED_LOSSES = 5
+# A sentence names at most this many losses. `ssoctl status` has a line for each.
+MAX_LISTED_LOSSES = 2
 
+_LOST_ROTATION = "the SSO database was rolled back, and has lost a rotation"
 _LEDGER_RECORD_DESCRIPTIONS = {
     LEDGER_KIND_PRUNE: "the prune of secret {}",
     LEDGER_KIND_CANCEL_PRUNE: "the restore of the pruned secret {}",
@@ -93,7 +94,7 @@ class LostChanges(NamedTuple):
     def encrypt_refusal(self, keyring: Keyring) -> Unavailable | None:
         """Why a server with this keyring must not encrypt, or None."""
         if self.undoes_rotation:
-            return DatabaseRolledBack(self._describe_losses(), next_step=self.repair_hint(keyring))
+            return DatabaseRolledBack(_LOST_ROTATION, next_step=self.repair_hint(keyring))
         return _retired_secret_error(keyring) if keyring.current.id in self.retired else None
 
     def raise_if_secret_retired(self, keyring: Keyring) -> None:
@@ -105,7 +106,7 @@ class LostChanges(NamedTuple):
         helps, so nothing may prevent it.
         """
         if self.undoes_rotation and keyring is not None and keyring.current.id not in self.retired:
-            raise DatabaseRolledBack(self._describe_losses(), next_step=HINT_REPAIR_DATABASE)
+            raise DatabaseRolledBack(_LOST_ROTATION, next_step=HINT_REPAIR_DATABASE)
 
 
 def _retired_secret_error(keyring: Keyring) -> NoKeyring:

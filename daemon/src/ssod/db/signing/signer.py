@@ -1,18 +1,18 @@
 """Signs and checks the rows of one transaction. Never sign a row that was read from the database without checking it first."""
 
 import os
-from collections.abc import Collection, Iterable, Mapping
-from functools import cached_property
+from collections.abc import Iterable, Mapping
+from datetime import datetime
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any
+from typing import Any, NamedTuple
 
 from ssod.core.crypto.envelope import cut_key_id, is_envelope
 from ssod.core.crypto.keyring import Keyring, decrypt_only_error
 from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
-from ssod.core.history import Author
-from ssod.core.newest import Known, Record, RowState, SignedRow, choose, find_name_holder, find_newer
+from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.core.rights import (
     NEVER_WITHDRAWN,
+    PUT_BACK_CAUSES,
     Cause,
     RowId,
     Signature,
@@ -23,16 +23,23 @@ from ssod.core.rights import (
     rejected_row_error,
     row_right,
 )
-from ssod.core.withdrawal_keys import RemovedField, to_key
+from ssod.core.row_states import ChangeNumber, Counts, RowState, SignedRow
+from ssod.core.withdrawal_keys import DestroyedVersion, RemovedField, to_key
+from ssod.db.clock import as_utc
 from ssod.db.signing.state import RightsState
-from ssod.db.signing.tables import Columns, Envelopes, Plaintexts, SignedTable
+from ssod.db.signing.tables import RECORDED_TABLES, Columns, Envelopes, Plaintexts, SignedTable
 from ssod.errors import Rejected, SsodError
-
-if TYPE_CHECKING:
-    from ssod.db.signing.connection import SigningConnection
 
 _NO_VALUES: Envelopes = MappingProxyType({})
 _NO_PLAINTEXTS: Plaintexts = MappingProxyType({})
+
+
+class RowOrigin(NamedTuple):
+    """What the writer of a row knows besides its columns. Without `is_cached`, no local copy may keep its values."""
+
+    author: Author = UNKNOWN_AUTHOR
+    identity: int | None = None
+    is_cached: bool = False
 
 
 class RowSigner:
@@ -42,7 +49,6 @@ class RowSigner:
 
     def __init__(self, state: RightsState) -> None:
         self.state = state
-        self.transaction = ""  # the nonce with which this transaction announces the entries that it writes
         self._sequence = state.sequence
         self._withdrawals = state.withdrawals_by_environment
         self._new_withdrawals: dict[str, Withdrawal] = {}
@@ -50,11 +56,20 @@ class RowSigner:
         self._database_time: float | None = None
         self._written: dict[RowId, Signature] = {}
         self._only_if_seen = False
-        self._newer: dict[RowId, RowState] = {}
         self._copied_stamps: dict[RowId, int] | None = None
-        self._to_remember: dict[RowId, RowState] = {}
+        self._floors: dict[RowId, int] = {}
         self.decisions = state.decisions
-        self.lost_rows = state.lost_rows
+        # What this transaction has signed or deleted. db/change_records.py gives it a number, and records it.
+        self.changes: dict[RowId, RowState] = {}
+        self._origins: dict[RowId, RowOrigin] = {}
+        self._unsent: set[RowId] = set()
+        self.number: ChangeNumber | None = None
+        self.is_number_sent = False
+        # The transaction has found that these applications are not held, and that the database has these counts.
+        self.checked_applications: set[str] = set()
+        self.checked_counts: Counts = {}
+        # Set this in a transaction that only takes access away.
+        self.may_change_held = False
         self._own_keyring: Keyring | None = None
 
     def use_keyring(self, keyring: Keyring | None) -> None:
@@ -66,10 +81,22 @@ class RowSigner:
         self._only_if_seen = True
 
     def copy_rows(self, stamps: Mapping[RowId, int]) -> None:
-        """From now on, this transaction writes back what the database has lost. These rows keep their stamps, older rows count
+        """From now on, this transaction repairs what the database has lost. These rows keep their stamps, older rows count
         despite newer ones, and nothing is withdrawn.
         """
-        self._copied_stamps = dict(stamps)
+        self._copied_stamps, self.may_change_held = dict(stamps), True
+
+    def note_checked(self, application: str, counts: Counts) -> None:
+        self.checked_applications.add(application)
+        self.checked_counts = counts
+
+    def set_origin(self, row: RowId, origin: RowOrigin) -> None:
+        """Call this before the row is signed or deleted."""
+        self._origins[row] = origin
+
+    def sign_after(self, row: RowId, stamp: int) -> None:
+        """The next change of this row gets a later stamp than this one."""
+        self._floors[row] = max(stamp, self._floors.get(row, 0))
 
     @property
     def is_copying(self) -> bool:
@@ -97,7 +124,7 @@ class RowSigner:
         seen, content = self.state.seen(row_id), table.hash_content(row)
         signature = self._open(keyring, row_id, sealed)
         if signature is None:
-            may_be_real = self._lacks_secret_of([sealed])
+            may_be_real = self.lacks_secret_of([sealed])
             is_known = seen is not None and bool(content) and seen.content == content and table.values is None
             if seen is None or not is_known or not (may_be_real or self._is_pruned(sealed)):
                 return Verdict("unchecked" if may_be_real else "altered")
@@ -105,12 +132,10 @@ class RowSigner:
             signature = Signature(seen.signed_at, content)
         if signature.content != content:
             return Verdict("altered")
-        # Values may be missing, because removing a field deletes them without signing each row again.
+        # Values may be missing, because release 0.5.0 removed a field without signing each row again. The copy knows their number.
         if not _hash_values(keyring, table, row_id, values, known) <= signature.values:
-            return Verdict("unchecked" if self._lacks_secret_of(values.values()) else "altered")
+            return Verdict("unchecked" if self.lacks_secret_of(values.values()) else "altered")
         newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence else 0
-        if (newer := self._newer.get(row_id)) is not None and self.is_served(newer):
-            newest = max(newest, newer.stamp)
         withdrawals = self._withdrawals.get(keyring.environment, {})
         return judge_age(signature, table.rights_of(row), withdrawals, 0 if self.is_copying else newest)
 
@@ -130,45 +155,6 @@ class RowSigner:
         removed = self.decisions.find_removed_fields(application, values, stamp)
         return {field: each for field, each in values.items() if field not in removed}
 
-    def recall(
-        self,
-        connection: "SigningConnection | None",
-        table: SignedTable,
-        stored: Mapping[RowId, Columns | None],
-        *,
-        is_whole_table: bool = False,
-    ) -> dict[RowId, RowState]:
-        """Call this before you change rows. It returns the newer states that the database has lost (`find_newer`). From now on,
-        such a stored row is outdated until somebody decides, and its replacement is newer than the lost state too.
-        """
-        if self.is_copying:
-            return {}
-        stamps = {row: self.read_stamp(table, each) for row, each in stored.items()}
-        found = self.lost_rows.find(connection, table, stamps, is_whole_table=is_whole_table)
-        newer = {row: state for row, known in found.items() if (state := self._find_newer(table, row, known)) is not None}
-        for row in stamps if table.name == "config" else ():
-            if (rank := self.decisions.find_unknown_loss(row, found.get(row, Known()).lost)) > stamps[row]:  # in another copy
-                newer[row] = RowState(rank, 0, None, Record(), None)
-        self._newer |= newer
-        return newer
-
-    def find_unknown_loss(self, connection: "SigningConnection | None", table: SignedTable, row: RowId) -> int:
-        """See `Decisions.find_unknown_loss`."""
-        return self.decisions.find_unknown_loss(row, self.lost_rows.find(connection, table, {row: 0}).get(row, Known()).lost)
-
-    def _find_newer(self, table: SignedTable, row: RowId, known: Known) -> RowState | None:
-        identity = known.owner if table.values is not None else find_name_holder(row, known, self.decisions)
-        served = choose(known, self.decisions, identity)
-        return find_newer(known, self.decisions, identity) if served is known.mirror or served is None else served
-
-    def may_have_newer(self, applications: Iterable[str]) -> bool:
-        """False if `recall` would almost certainly find no entry of these applications. This does not wait for the copy's disk."""
-        return self.lost_rows.is_likely or any(map(self.decisions.find_loss, applications))
-
-    def is_served(self, state: RowState | None) -> bool:
-        """Whether readers get this result of `recall` instead of the database's row."""
-        return state is not None and self.decisions.is_undecided(state)
-
     def _open(self, keyring: Keyring, row: RowId, sealed: bytes) -> Signature | None:
         try:
             return None if self._is_pruned(sealed) else open_signature(keyring, row, sealed)
@@ -178,7 +164,7 @@ class RowSigner:
     def _is_pruned(self, sealed: bytes | None) -> bool:
         return sealed is not None and cut_key_id(sealed) in self.state.host.pruned_key_ids
 
-    def _lacks_secret_of(self, envelopes: Iterable[bytes]) -> bool:
+    def lacks_secret_of(self, envelopes: Iterable[bytes]) -> bool:
         key_ids = {cut_key_id(each) for each in envelopes if is_envelope(each)}
         return any(map(self.state.host.may_lack_secret, key_ids - self.state.signing_key_ids()))
 
@@ -190,7 +176,8 @@ class RowSigner:
 
     def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
         row_id = table.row_id(row)
-        if verdict.cause is None or (verdict.cause == "unchecked" and not self._is_pruned(row["signature"])):
+        is_explained = verdict.cause in PUT_BACK_CAUSES and self.state.has_gone_back
+        if verdict.cause is None or is_explained or (verdict.cause == "unchecked" and not self._is_pruned(row["signature"])):
             self.state.clear_rejections([row_id])
         else:
             self.state.reject(row_id, verdict.cause)
@@ -238,11 +225,18 @@ class RowSigner:
         old: Columns | None = None,
         values: Envelopes = _NO_VALUES,
         known: Plaintexts = _NO_PLAINTEXTS,
+        *,
+        is_partial: bool = False,
     ) -> dict[str, Any]:
-        """Return the row with its signature, which is None without a keyring. Withdraws the rights that only `old` has."""
+        """Return the row with its signature, which is None without a keyring. Withdraws the rights that only `old` has.
+
+        `is_partial`: the row has values that the caller has not given.
+        """
         row_id, rights, keyring = table.row_id(row), table.rights_of(row), self.keyring
         replaced_at = self._replace(table, old, rights) if old is not None else 0
-        if keyring is None or not (self.can_sign or rights or table.rights is None):  # `sso disable` needs no signature
+        if keyring is None or not (self.can_sign or rights or table.rights is None):
+            if row.get("disabled_at") is not None:  # `sso disable` needs no signature
+                self.record(table, row_id, RowState(replaced_at + 1, "disabled"))
             return {**row, "signature": None}
         if self._copied_stamps is not None and row_id in self._copied_stamps:
             signed_at = self._copied_stamps[row_id]
@@ -254,7 +248,32 @@ class RowSigner:
             self._new_withdrawals |= dict.fromkeys(renewed, Withdrawal(signed_at, False))
         signature = Signature(signed_at, table.hash_content(row), _hash_values(keyring, table, row_id, values, known))
         self._written[row_id] = signature
-        return {**row, "signature": seal_signature(keyring, row_id, signature, os.urandom)}
+        signed = {**row, "signature": seal_signature(keyring, row_id, signature, os.urandom)}
+        origin = self._origins.get(row_id, RowOrigin())
+        is_kept = table.values is None or (origin.is_cached and not self._only_if_seen)
+        columns = {str(name): as_utc(each) if isinstance(each, datetime) else each for name, each in signed.items() if is_kept}
+        state = RowState(
+            stamp=signed_at,
+            effect=table.effect_of(row, "partial" if is_partial else "whole"),
+            application=table.application_of(row),
+            version=row.get("version") or 0,
+            value_count=len(values),
+            author=origin.author._replace(origin=None),
+            identity=origin.identity,
+            row=SignedRow(columns, dict(values)) if is_kept else None,
+        )
+        self.record(table, row_id, state)
+        return signed
+
+    def record(self, table: SignedTable, row: RowId, state: RowState) -> None:
+        """Make this the record of the row's last change."""
+        if table in RECORDED_TABLES:
+            self.changes[row] = state
+            self._unsent.add(row)
+
+    def take_unsent(self) -> dict[RowId, RowState]:
+        unsent, self._unsent = self._unsent, set()
+        return {row: self.changes[row] for row in unsent if row in self.changes}
 
     def carry_over(
         self, table: SignedTable, old: Columns, new: Columns, values: tuple[Envelopes, Envelopes] = ({}, {})
@@ -270,21 +289,24 @@ class RowSigner:
 
     def delete(self, table: SignedTable, old: Columns) -> None:
         """Call this for each row that the transaction deletes, so that nobody can put it back."""
-        self._written[table.row_id(old)] = Signature(self._replace(table, old, None) + 1, b"")
+        row, stamp = table.row_id(old), self._replace(table, old, None) + 1
+        self._written[row] = Signature(stamp, b"")
+        author = self._origins.get(row, RowOrigin()).author._replace(origin=None)
+        self.record(
+            table, row, RowState(stamp, "deleted", table.application_of(old), version=old.get("version") or 0, author=author)
+        )
 
     def _replace(self, table: SignedTable, old: Columns, kept: frozenset[str] | None) -> int:
-        """Withdraw the rights that are not `kept`: those of `old`, and those of a newer row that the database has lost. None means
-        that the row is deleted. Returns the time that a new signature must exceed.
+        """Withdraw the rights of `old` that are not `kept`. None means that the row is deleted. Returns the time that a new
+        signature must exceed.
         """
         signature, row_id = self.inspect(table, old).signature, table.row_id(old)
-        newer, seen = self._newer.get(row_id), self.state.seen(row_id)
+        seen = self.state.seen(row_id)
         signed_at = signature.signed_at if signature is not None else self._now()
         if table.rights is None or self.is_copying:
             return max(signed_at, self._newest_known(row_id, ()))
-        self.withdraw_lost_rights(row_right(row_id), kept or ())
-        if signature is not None and (seen is None or seen.signed_at <= max(signed_at, newer.stamp if newer else 0)):
-            rights = table.rights_of(old) | (table.rights_of(newer.row.columns) if newer and newer.row else frozenset())
-            lost = rights & {row_right(row_id)} if kept is None else rights - kept
+        if signature is not None and (seen is None or seen.signed_at <= signed_at):
+            lost = table.rights_of(old) & {row_right(row_id)} if kept is None else table.rights_of(old) - kept
         else:
             # Somebody may hide the real row now, to put it back later. So withdraw all earlier versions.
             lost = frozenset({row_right(row_id)})
@@ -306,22 +328,13 @@ class RowSigner:
         """The values that were written to these fields until `time` no longer count. Unlike `withdraw`, this ignores the host's
         clock. If that were ahead, the next value of a new field with the same name would not count either.
         """
-        lost = self.decisions.list_lost_fields(application)
         for each in () if self.is_copying else fields:
             key = to_key(RemovedField(application, each))
-            at = max(time, self.decisions.find_loss(application), lost.get(each, 0), self._withdrawal(key).at)
-            self._new_removals[key] = Withdrawal(at, True)
+            self._new_removals[key] = Withdrawal(max(time, self._withdrawal(key).at), True)
 
-    @cached_property
-    def lost_rights(self) -> dict[str, int]:
-        """See `Decisions.list_lost_rights`."""
-        return {} if self.is_copying else self.decisions.list_lost_rights()
-
-    def withdraw_lost_rights(self, below: str, kept: Collection[str] = (), *, dry_run: bool = False) -> list[str]:
-        """Withdraw and return the lost rights that begin with `below` and a slash. Only another server may have their rows."""
-        rights = sorted(each for each in self.lost_rights if each.startswith(f"{below}/") and each not in kept)
-        self.withdraw([] if dry_run else rights, max((self.lost_rights[each] for each in rights), default=0))
-        return rights
+    def destroy_entry(self, note: DestroyedVersion, stamp: int) -> None:
+        """No row of this entry up to this stamp counts again. Like `remove_fields`, this ignores the host's clock."""
+        self._new_removals[to_key(note)] = Withdrawal(max(stamp, self._withdrawal(to_key(note)).at), True)
 
     def was_deleted(self, row: RowId) -> bool:
         """Whether the ledger knows of an earlier row with this key."""
@@ -331,9 +344,8 @@ class RowSigner:
         return self._new_withdrawals.get(right) or self.state.withdrawals.get(right, NEVER_WITHDRAWN)
 
     def _newest_known(self, row: RowId, rights: Iterable[str]) -> int:
-        seen = self.state.seen(row)
-        lost = self._newer[row].stamp if row in self._newer else 0
-        return max([seen.signed_at if seen is not None else 0, lost, *(self._withdrawal(right).at for right in rights)])
+        seen = None if self.is_copying else self.state.seen(row)
+        return max([seen.signed_at if seen else 0, self._floors.get(row, 0), *(self._withdrawal(right).at for right in rights)])
 
     def use_database_clock(self, seconds: float) -> None:
         """The clocks of the servers may differ. A false time gains nothing, because a withdrawal is never before the row itself."""
@@ -342,25 +354,22 @@ class RowSigner:
     def _now(self) -> int:
         return int((self._database_time or self.state.host.utc_now().timestamp()) * 1_000_000)
 
-    def remember_written(self, row_id: RowId, row: SignedRow, identity: int, record: Record, author: Author) -> RowState | None:
-        """Give a row that this transaction has signed to the local copy, after the commit."""
-        if row_id in self._written and not self._only_if_seen:
-            stamp = self._written[row_id].signed_at
-            self._to_remember[row_id] = RowState(stamp, max(stamp, self.decisions.settled), identity, record, row, author=author)
-        return self._to_remember.get(row_id)
-
     def commit(self) -> None:
         """Call this after the transaction has succeeded."""
         if self._written:
             for row, signature in self._written.items():
                 self.state.remember(row, signature, self.state.sequence, only_if_seen=self._only_if_seen)
             self.state.clear_rejections(self._written)
-            if self.transaction:
-                self.state.note_own_writes(self.transaction, self._written)
-        for row, state in self._to_remember.items():
-            self.lost_rows.remember(row, state)
+        if (number := self.number) is not None:
+            self.state.known_rows.remember({row: each._replace(number=number) for row, each in self.changes.items()})
+            self.state.numbers.give_back(number)
         if self._new_withdrawals or self._new_removals:
             self.state.withdraw(self.state.host.environment_id, self._new_withdrawals | self._new_removals)
+
+    def roll_back(self) -> None:
+        """Call this if the transaction has certainly not been committed."""
+        if self.number is not None:
+            self.state.numbers.give_back(self.number._replace(commit=self.number.commit - 1))
 
     def commit_withdrawals(self) -> None:
         """Call this if nobody knows whether the transaction has succeeded. A second attempt would find nothing to withdraw.

@@ -4,27 +4,23 @@ The threads that use the database share it with the event loop.
 """
 
 import threading
-from collections import OrderedDict, defaultdict, deque
-from collections.abc import Callable, Iterable, Mapping
+from collections import OrderedDict, defaultdict
+from collections.abc import Callable, Collection, Iterable, Mapping
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
 from ssod.core.crypto.keyring import Keyring
-from ssod.core.ha.ledger import Ledger
+from ssod.core.decisions import Decisions
 from ssod.core.ha.lost_changes import HINT_FIND_MISSING_SECRET
-from ssod.core.newest import FIRST_GENERATION, Decisions, Known, RowState, find_last_repair
+from ssod.core.lost_rows import behind_error, held_error
 from ssod.core.rights import Cause, RowId, Signature, Withdrawal, Withdrawals, describe_rejected_rows, merge_withdrawals
-from ssod.core.withdrawal_keys import LostConfigsOf, find_records
+from ssod.core.row_states import RowState
+from ssod.db.signing.numbers import ChangeNumbers
 from ssod.db.signing.tables import SignedTable
 from ssod.errors import NoKeyring, Unavailable
 
-if TYPE_CHECKING:
-    from ssod.db.signing.connection import SigningConnection
-
 # A server remembers the signatures of this many rows in each table: the ones that it has used last.
 MAX_SEEN_ROWS = 20_000
-# A server remembers this many of its own writes, so that it need not read them back when PostgreSQL announces them.
-MAX_OWN_WRITES = 256
 # It reports at most this many rejected rows of each table, so that forged rows cannot fill its memory or its audit log.
 MAX_REPORTED_ROWS = 200
 
@@ -80,29 +76,18 @@ class StandaloneHost(NamedTuple):
         return NoKeyring("this program has no keyring")
 
 
-class LostRows:
-    """What a transaction needs from the local copy (local_copy/lost_rows.py). This class stands for a server without one."""
+class KnownRows:
+    """What a transaction needs from the local copy (local_copy/known_rows.py). This class stands for a program without one."""
 
-    @property
-    def is_likely(self) -> bool:
-        """False if the copy is current, and has no lost row."""
-        return False
-
-    def find(
-        self,
-        connection: "SigningConnection | None",
-        table: SignedTable,
-        stamps: Mapping[RowId, int],
-        *,
-        is_whole_table: bool = False,
-    ) -> dict[RowId, Known]:
-        """The rows that have lost states. `stamps` are those of the rows that the caller has read, or 0 for a missing or invalid
-        one. Pass the `connection` if you have one.
-        """
+    def read(self, table: SignedTable, rows: Collection[RowId] | None, *, with_rows: bool = False) -> dict[RowId, RowState]:
+        """The newest change that this server has seen of these rows, or of all rows of a small table."""
         return {}
 
-    def remember(self, row: RowId, state: RowState) -> None:
-        """Keep what this server has just written or read, because the database may lose it before the copy has read it."""
+    def remember(self, states: Mapping[RowId, RowState]) -> None:
+        """Keep what this server has just committed, because the database may lose it before the copy has read it."""
+
+    def request_comparison(self, row: RowId | None = None) -> None:
+        """Make the copy hand in this row, or all that the database lacks."""
 
 
 class SeenRow(NamedTuple):
@@ -118,19 +103,21 @@ class RightsState:
         self.host = host
         # The dictionaries are replaced, never changed. A host may have belonged to several environments.
         self.withdrawals_by_environment: dict[str, dict[str, Withdrawal]] = {}
-        self.has_heard_of_losses = False  # while it is false, a frequent read need not call `find_unknown_loss`
         self.sequence = 0
-        self.lost_rows = LostRows()
-        self._generations = FIRST_GENERATION, FIRST_GENERATION, 0
+        self.known_rows = KnownRows()
+        self.numbers = ChangeNumbers()
+        # The number of open lost changes of each application that is held, as of the last read of the rights.
+        self.holds: Mapping[str, int] = {}
+        self._holds_after_restore = False
+        self.generation = 0
         self._seen: defaultdict[str, OrderedDict[tuple[str, ...], SeenRow]] = defaultdict(OrderedDict)
         self._rejected: defaultdict[str, dict[RowId, Cause]] = defaultdict(dict)
-        self._own_writes: deque[tuple[str, RowId]] = deque(maxlen=MAX_OWN_WRITES)
         self._forgotten_at = 0
         self._lock = threading.Lock()
         self._on_news: Callable[[], object] = lambda: None
 
     def subscribe(self, on_news: Callable[[], object]) -> None:
-        """Call `on_news`, in any thread, after a new withdrawal, a newly rejected row, or a change of the secrets."""
+        """Call `on_news`, in any thread, after a new withdrawal, a newly rejected row, or a change of the secrets or the holds."""
         self._on_news = on_news
 
     def signing_key_ids(self) -> frozenset[bytes]:
@@ -155,41 +142,54 @@ class RightsState:
 
     @property
     def decisions(self) -> Decisions:
-        return Decisions(*self._generations, self.withdrawals)
+        return Decisions(self.generation, self.withdrawals)
 
-    def set_decisions(self, ledger: Ledger) -> None:
-        generation = max(ledger.repairs, FIRST_GENERATION)
-        self._generations = generation, find_last_repair(generation, ledger.withdrawals), ledger.discards
+    def use_known_rows(self, known_rows: KnownRows) -> None:
+        self.known_rows = known_rows
 
-    def use_lost_rows(self, lost_rows: LostRows) -> None:
-        self.lost_rows = lost_rows
+    def set_generation(self, generation: int) -> None:
+        self.generation = generation
+
+    def set_holds(self, holds: Mapping[str, int]) -> None:
+        is_news, self.holds = holds.keys() != self.holds.keys(), holds
+        if is_news:
+            self._on_news()
+
+    def set_cause_of_holds(self, *, is_restore: bool) -> None:
+        self._holds_after_restore = is_restore
+
+    @property
+    def has_gone_back(self) -> bool:
+        """Whether the counts show a restore about which nobody has decided. Otherwise, somebody has put an older row back."""
+        return self.numbers.is_behind or self._holds_after_restore
+
+    def note_behind(self) -> None:
+        """Call this if the database lacks a number that this server has seen."""
+        self.numbers.note_behind()
+        self.known_rows.request_comparison()
+
+    @property
+    def has_lost_changes(self) -> bool:
+        return self.numbers.is_behind or bool(self.holds)
+
+    def require_not_held(self, application: str | None) -> None:
+        """Raises DatabaseRolledBack if this application is held. None stands for any."""
+        if held := [each for each in self.holds if application in {None, each}]:
+            raise held_error(held)
+        if self.numbers.is_behind:
+            raise behind_error()
 
     def withdraw(self, environment: str, withdrawals: Withdrawals) -> None:
         with self._lock:
             before = self.withdrawals_by_environment.get(environment, {})
             merged = merge_withdrawals(before, withdrawals)
-            if merged is not before:
-                self.has_heard_of_losses |= any(find_records(withdrawals, LostConfigsOf))
             self.withdrawals_by_environment = self.withdrawals_by_environment | {environment: merged}
         if merged is not before:
             self._on_news()
 
-    def note_own_writes(self, transaction: str, rows: Iterable[RowId]) -> None:
-        with self._lock:
-            self._own_writes.extend((transaction, row) for row in rows)
-
-    def list_own_writes(self) -> set[tuple[str, RowId]]:
-        """The rows that this server has committed last, each with the nonce of its transaction. It knows their signatures."""
-        with self._lock:
-            return set(self._own_writes)
-
     def seen(self, row: RowId) -> SeenRow | None:
         with self._lock:
             return self._seen[row.table].get(row.key)
-
-    def list_seen(self, table: str) -> dict[tuple[str, ...], SeenRow]:
-        with self._lock:
-            return dict(self._seen[table])
 
     def remember(self, row: RowId, signature: Signature, read_at: int, *, only_if_seen: bool = False) -> None:
         """`read_at` is the `sequence` from before the row was read."""

@@ -13,7 +13,9 @@ from sqlalchemy import ColumnElement, LargeBinary, Table, func
 from ssod.core.crypto.envelope import KEY_ID_BYTES, CiphertextPlace
 from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.ha.ledger import format_ledger_time
+from ssod.core.lost_rows import ROLES
 from ssod.core.rights import RowId, identity_right, row_right, source_right
+from ssod.core.row_states import Effect
 from ssod.db import schema as t
 from ssod.db.clock import as_utc
 from ssod.schemas.applications import Flags
@@ -73,6 +75,16 @@ class SignedTable:
 
     def row_id(self, row: Columns) -> RowId:
         return RowId(self.name, tuple([str(row[name]) for name in self.key_columns]))
+
+    def application_of(self, row: Columns) -> str:
+        """The application whose hold stops a change of this row."""
+        return str(row["name"] if self.table is t.application else row.get("application", ROLES))
+
+    def effect_of(self, row: Columns, claimed: Effect) -> Effect:
+        """The effect of the change that has written this row. Only its writer knows whether that was partial."""
+        if row.get("disabled_at") is not None or row.get("disabled_by_user") or row.get("disabled_by_administrator"):
+            return "disabled"
+        return "whole" if claimed == "whole" or self.values is None else "partial"
 
     def rights_of(self, row: Columns) -> frozenset[str]:
         return frozenset(self.rights(row_right(self.row_id(row)), row)) if self.rights is not None else frozenset()
@@ -145,4 +157,7 @@ MAPPINGS = SignedTable(
 
 SMALL_TABLES = (SSO_SWITCH, SERVERS, REVOCATIONS, ROLE_MEMBERS, APPLICATIONS, UNIT_GRANTS)
 LARGE_TABLES = (CONFIGS, MAPPINGS)
+# The tables whose changes are numbered. An application comes before its data. The ledger has what matters of the others.
+RECORDED_TABLES = (SSO_SWITCH, ROLE_MEMBERS, APPLICATIONS, CONFIGS, MAPPINGS, UNIT_GRANTS)
+COPIED_TABLES = (SERVERS, SSO_SWITCH, ROLE_MEMBERS, APPLICATIONS, UNIT_GRANTS, *LARGE_TABLES)
 SIGNED_TABLES = {each.name: each for each in (*SMALL_TABLES, *LARGE_TABLES)}

@@ -53,7 +53,10 @@ class DatabaseCheck:
 
         A master of the outdated database would begin a higher epoch, and so stop all other servers.
         """
-        return self._node.state.older_epoch is not None and await self._check(self._node.view.enrolled)
+        return self._node.state.older_epoch is not None and await self.check_all()
+
+    async def check_all(self) -> bool:
+        return await self._check(self._node.view.enrolled)
 
     async def check_if_outdated(self) -> bool:
         """Check again whether a refusal of this database still holds.

@@ -35,7 +35,7 @@ class SyncRepository(Repository):
             with self._database.read_only_connection() as connection:
                 clock_column = SQL_NOW_SECONDS[connection.dialect.name].label("clock")
                 rows = connection.execute(select(t.server, clock_column).order_by(t.server.c.name)).all()
-                servers = tuple(server_from_row(connection, row) for row in rows)
+                servers = tuple(server_from_row(connection.signer, row._mapping) for row in rows)
                 return EnvironmentRead(environment, stored, servers, rows[0].clock if rows else None, clock)
         except TableLocked:
             return EnvironmentRead(environment, stored, None, clock=clock)

@@ -47,7 +47,8 @@ def test_status_has_the_command_for_a_promotion_only_if_nobody_is_attached(tmp_p
     server = {"answers": True, "epoch": 3, "key_id": "k1", "version": "1", "sentence": "words"}
     servers = [server | {"name": "m1", "state": "attached", "mastership": "active"}, server | {"name": "m2", "state": state, "mastership": "passive"}]
     status = {
-        "environment": {"master": "m1", "epoch": 3, "current_key_id": "k1", "backup_verified_at": None},
+        "server": {"master": "m1", "epoch": 3},
+        "environment": {"master": "m2", "epoch": 2, "current_key_id": "k1", "backup_verified_at": None},  # it was restored
         "everywhere": {"servers": servers, "candidates": [{"name": "m2", "fit": True}]},
     }
     variables = {"_sso_status": status, "__sso_status": {"results": []}, "_sso_obstacles": [], "sso_environment": "e"}
@@ -56,3 +57,4 @@ def test_status_has_the_command_for_a_promotion_only_if_nobody_is_attached(tmp_p
     command = [sys.executable, "-m", "ansible", "adhoc", "m1", "-i", "hosts", "-m", "debug", "-a", show, "-e", json.dumps(variables)]
     text = subprocess.run(command, cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True).stdout
     assert ("promote_master" in text, "m2 is fit to become the master" in text) == (state == "detached", state == "attached")
+    assert "master m1, epoch 3" in text

@@ -100,12 +100,9 @@ def test_removal_of_an_invalid_host_is_refused() -> None:
     assert remove("s1", groups={"sso_servers": ["m1", "m2"]}) == []
 
 
-def test_running_member_stays_in_its_cluster_until_lost_rows_are_decided() -> None:
-    leaving = {"errors": [], "steps": [{"moved": []}]}
+def test_server_can_be_removed_while_an_application_is_held() -> None:
     undecided = environment(m2=server_info("m2", local_copy={"newer_rows": 1}))
-    assert "decide about them first" in only_error(removal_errors("s1", GROUPS, undecided, rotate="no", leaving=leaving))
-    assert removal_errors("s1", GROUPS, environment(), rotate="no", leaving=leaving) == []
-    assert removal_errors("s1", GROUPS, undecided | {"s1": DOWN}, rotate="no", is_gone=True, leaving=leaving) == []
+    assert removal_errors("s1", GROUPS, undecided, rotate="no", leaving={"errors": [], "steps": [{"moved": []}]}) == []
 
 
 def test_unreachable_server_is_removed_only_if_it_is_declared_gone() -> None:
