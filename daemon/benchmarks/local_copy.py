@@ -29,7 +29,7 @@ from rotation import Reader, read_sealed_keyring, total_resident_mb  # noqa: E40
 from servers import OWN_GROUP, Server, adopt_rights, make_ready  # noqa: E402
 from waiting import wait_for  # noqa: E402
 
-from ssod.core.crypto.places import config_place  # noqa: E402
+from ssod.core.crypto.places import config_place, credential_place  # noqa: E402
 
 FIELDS = ("host", "user", "password")
 # A round is long enough to include several updates of the copy.
@@ -118,15 +118,61 @@ def first_copy(root: Path, postgres: Postgres, count: int) -> Iterator[Figure]:
             standby.stop()
 
 
+def fill_mappings(server: Server, url: str, count: int) -> None:
+    keyring, fields = read_sealed_keyring(server), [{"name": "password", "masked": True}]
+    server.ok("PUT", "/v1/applications/people", {"type": "individual", "enabled": True, "users": [OWN_GROUP], "fields": fields})
+    with psycopg.connect(url.replace("+psycopg", "")) as connection, connection.cursor() as cursor:
+        cursor.execute(
+            "INSERT INTO mapping SELECT 'people', 'user:u' || n, n, n, 0, false, false, 1, now() FROM generate_series(1, %s) n",
+            [count],
+        )
+        with cursor.copy("COPY mapping_value FROM STDIN") as copy:
+            for principal in (f"user:u{number + 1}" for number in range(count)):
+                sealed = keyring.encrypt(
+                    credential_place("people", principal, "password"), os.urandom(16).hex().encode(), os.urandom
+                )
+                copy.write_row(("people", principal, "password", keyring.current.id, sealed))
+        connection.commit()
+    adopt_rights(server)
+
+
+def peak_with_mappings(root: Path, postgres: Postgres, count: int) -> float:
+    """The most memory that a new standby uses until its copy is complete (MB)."""
+    url = postgres.url()
+    with master(root, url, f"master-{count}", 0) as m1:
+        log(f"filling the database with {count:,} mappings")
+        fill_mappings(m1, url, count)
+        standby, memory = Server(root, m1.authority, f"standby-{count}", url), list[float]()
+        m1.ok("PUT", f"/v1/servers/{standby.name}", {"address": standby.address, "may_become_master": True})
+
+        def is_complete() -> bool:
+            memory.append(resident_mb(standby))
+            return b"\nssod_offline_ready 1" in standby.exchange("GET", "/metrics")[1]
+
+        try:
+            standby.start()
+            wait_for(is_complete, "the copy is complete", 600)
+        finally:
+            standby.stop()
+    return max(memory)
+
+
+def mappings(root: Path, postgres: Postgres, count: int) -> Figure:
+    many, few = (peak_with_mappings(root, postgres, each) for each in (count, count // 10))
+    return compared_figure(f"memory of a standby with {count:,} mappings", "MB", [many], "with a tenth", [few], Limit(below=2))
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--quick", action="store_true", help="a tenth of the configurations")
+    parser.add_argument("--quick", action="store_true", help="a tenth of the configurations and mappings")
     parser.add_argument("--report", type=Path, default=REPOSITORY / "reports" / "benchmark-local-copy.json")
     options, postgres = parser.parse_args(), Postgres()
     count = 10_000 if options.quick else 100_000
-    return on_postgres.run(
-        postgres, lambda root: [*requests(root, postgres), *first_copy(root, postgres, count)], options.report, quick=options.quick
-    )
+
+    def measure(root: Path) -> list[Figure]:
+        return [*requests(root, postgres), *first_copy(root, postgres, count), mappings(root, postgres, count)]
+
+    return on_postgres.run(postgres, measure, options.report, quick=options.quick)
 
 
 if __name__ == "__main__":
