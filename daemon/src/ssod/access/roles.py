@@ -78,7 +78,7 @@ class RoleService:
         return self._policy.stored_grants.members_by_role()
 
     async def _read_lost_members(self, stored: dict[str, frozenset[str]]) -> dict[str, set[str]]:
-        rows = await self._executor(self._repository.list_lost_members) if self._repository.rights.has_lost_changes else []
+        rows = await self._executor(self._repository.list_lost_members)
         return {role: {row.key[1] for row in rows if row.key[0] == role} - stored[role] for role in ENVIRONMENT_ROLES}
 
     def _configured_members(self, role: str) -> list[str]:
