@@ -14,7 +14,8 @@ from pki import Authority
 from servers import OWN_GROUP, Server, make_ready
 from waiting import LIMIT
 
-REQUESTS = 51
+# The check of the local copy after a start adds calls to dozens of requests.
+REQUESTS = 501
 PLACE = {"application": "app", "context": "c"}
 CONFIG = "/v1/applications/app/config/in"
 
