@@ -29,6 +29,14 @@
         _sso_running_servers: "{{ _sso_servers_of_addition }}"
         _sso_refusal_heading: the addition was refused, and nothing was changed
 
+    - name: Refuse a new machine under the name of an enrolled server
+      holdfast.sso.refuse:
+        heading: the addition was refused, and nothing was changed
+        reasons: >-
+          {{ '_preflight.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(
+               states=_sso_infos.values() | list, servers={inventory_hostname: __sso_platform}) }}
+      when: inventory_hostname == sso_new_server
+
     # Later plays have only the new server, so no other server could test its port.
     - name: Open the firewall of the new server
       ansible.builtin.include_tasks: install/firewall.yml
