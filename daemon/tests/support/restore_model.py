@@ -101,6 +101,8 @@ class Model:
         # For each key, the lost fact that `keep` has kept, and the fact of that decision.
         self._kept: dict[str, tuple[Fact, Fact]] = {}
         self._ever_kept: set[str] = set()
+        # For the fact of each `keep`, the values that a later `restore` may bring. A restore can lose a `keep` too.
+        self._kept_values: dict[Fact, set[str | None]] = {}
         self._saved_rows: list[tuple[str, str, dict[str, list[tuple[object, ...]]]]] = []
 
     async def begin(self) -> None:
@@ -235,7 +237,8 @@ class Model:
 
     def _record(self, name: str, key: str, value: str | None, owner: str = "", base: Fact | None = None) -> Fact:
         fact = self.oracle.record(name, key, value, owner, base)
-        if self.site[name].node.rights.holds and any(each.key == key for each in self.oracle.database.undecided):
+        application = "store" if key.startswith(STORE) else "people" if key.startswith(PEOPLE) else ""
+        if application in self.site[name].node.rights.holds and any(each.key == key for each in self.oracle.database.undecided):
             self.oracle.database = replace(self.oracle.database, decided=self.oracle.database.decided - {fact})
         return fact
 
@@ -419,6 +422,7 @@ class Model:
         result = await m1.repair.repair(ADMIN, dry_run=False, newer_rows=choice)
         self._rotations_in_database = self._rotations
         if choice is None:
+            await self._adopt_ledger()
             return
         forks = {
             key
@@ -431,6 +435,18 @@ class Model:
         await self.site.catch_up()
         assert not m1.node.rights.holds, f"{choice} has left the hold {m1.node.rights.holds}: {result.newer}"
         await self._adopt_decision(choice, forks)
+
+    async def _adopt_ledger(self) -> None:
+        """Each repair deletes a withdrawn grant or role member again. Then nobody needs to decide about it."""
+        await self.settle()
+        database = self.oracle.database
+        for key, table, name in ((GRANT, "unit_credential", "app.service"), (MEMBER, "role_member", ROLE)):
+            last = newest(database.knows, key)
+            is_gone = not any(name in each for each in self.site.sql(f"SELECT * FROM {table}"))  # noqa: S608
+            is_open = self.site.sql("SELECT 1 FROM lost_change WHERE kind = ? AND status = 'open'", table)
+            if last is not None and last.takes_away and is_gone and not is_open:
+                database = replace(database, decided=database.decided | {each for each in database.knows if each.key == key})
+        self.oracle.database = database
 
     async def _interrupt(self, work: Any, after: int) -> None:
         database, uses = self.site["m1"].database, itertools.count()
@@ -466,6 +482,7 @@ class Model:
             self._ever_kept |= {key} if key in (*CONFIGS, *MAPPINGS) else set()
             if choice == "keep" and lost is not None and lost == newest(oracle.database.knows - {fact}, key):
                 self._kept[key] = lost, fact
+                self._kept_values[fact] = {lost.value, *self._kept_values.get(lost, ())}
         self._kept = self._kept if choice == "keep" else {}
         oracle.settle()
 
@@ -515,7 +532,7 @@ class Model:
         if choice == "restore" and key in CONFIGS and key in self._kept and not oracle.is_forged and self._kept[key][1] == last:
             kept = self._kept[key][0]
             is_whole = kept.value and kept in oracle.database.rows and kept.owner == owner and kept.value not in oracle.destroyed
-            assert not is_whole or found == kept.value, f"{where}, instead of the kept {kept}"
+            assert not is_whole or found in self._kept_values[last], f"{where}, instead of the kept {kept}"
         if choice != "restore" and key in CONFIGS and not oracle.is_forged and stored and stored.value not in oracle.destroyed:
             assert found == stored.value, f"{where}, instead of the database's {stored}"
 
