@@ -417,7 +417,7 @@ class Model:
     async def _repair(self, choice: Any, interrupt_after: int = 999) -> None:
         if "m1" not in self._connected() or not self._has_database("m1"):
             raise Impossible
-        m1, oracle = self.site["m1"], self.oracle
+        m1, oracle, versions = self.site["m1"], self.oracle, self._read_versions()
         await self._interrupt(m1.repair.repair(ADMIN, dry_run=False, newer_rows=choice), interrupt_after)
         result = await m1.repair.repair(ADMIN, dry_run=False, newer_rows=choice)
         self._rotations_in_database = self._rotations
@@ -434,7 +434,14 @@ class Model:
             await m1.repair.repair(ADMIN, dry_run=False, newer_rows="keep")
         await self.site.catch_up()
         assert not m1.node.rights.holds, f"{choice} has left the hold {m1.node.rights.holds}: {result.newer}"
-        await self._adopt_decision(choice, forks)
+        await self._adopt_decision(choice, forks, {key for key, _unused in self._read_versions() - versions})
+
+    def _read_versions(self) -> set[tuple[object, ...]]:
+        return set(
+            self.site.sql(
+                "SELECT 'config:' || name, version FROM config UNION SELECT 'mapping:' || principal, version FROM mapping"
+            )
+        )
 
     async def _adopt_ledger(self) -> None:
         """Each repair deletes a withdrawn grant or role member again. Then nobody needs to decide about it."""
@@ -465,8 +472,8 @@ class Model:
             database.hold = lambda: None
         await self.site.catch_up()
 
-    async def _adopt_decision(self, choice: str, forks: set[str]) -> None:
-        """Check what the database has after a decision, and go on from that."""
+    async def _adopt_decision(self, choice: str, forks: set[str], rewritten: set[object]) -> None:
+        """Check what the database has after a decision, and go on from that. The `rewritten` keys have a new version."""
         oracle = self.oracle
         keys = [key for key in KEYS if any(each.key == key for each in oracle.database.undecided) or key in self._ever_kept]
         keys = list(KEYS) if oracle.is_forged else keys
@@ -476,7 +483,7 @@ class Model:
             self._check_decision(key, found[key], "keep" if key in forks else choice, owner)
         for key in keys:
             lost, stored = newest(oracle.database.undecided, key), oracle.stored(key)
-            if lost is None and found[key] == (stored and stored.value) and not oracle.is_forged:
+            if lost is None and found[key] == (stored and stored.value) and key not in rewritten and not oracle.is_forged:
                 continue
             fact = oracle.record("m1", key, found[key], owner if key.startswith(STORE) else "")
             self._ever_kept |= {key} if key in (*CONFIGS, *MAPPINGS) else set()
