@@ -202,6 +202,21 @@ def test_restore_after_keep_gives_no_right_to_a_user_whom_only_the_lost_definiti
     on_site(scenario)
 
 
+@pytest.mark.parametrize("choice", ["keep", "discard"])
+def test_server_without_the_database_learns_that_a_lost_user_is_given_up(on_site: OnSite, choice: str) -> None:
+    async def scenario(site: Site) -> None:
+        snapshot = await dump(site)
+        await define(site["m1"], "store", users=("user:ann", "user:bob"))
+        await put_back(site, snapshot)
+        assert await password(site["m2"], call=BOB) == "old"
+        site.cut_off("m2")
+        await repair(site, choice)
+        await site.catch_up(31)
+        assert await password(site["m2"], call=BOB) == "Forbidden"
+
+    on_site(scenario)
+
+
 def test_withdrawn_user_stays_out_after_keep_and_restore(on_site: OnSite) -> None:
     async def scenario(site: Site) -> None:
         snapshot = await dump(site)

@@ -74,11 +74,25 @@ def write_back_definition(batch: Batch, row: RowId, cursor: DeletionCursor) -> D
     stored = found.stored
     if plan.verdict == "given up" and stored is not None:
         batch.report.undone_removals |= _find_undone_removals(batch.connection.signer.decisions, stored, losses[-1].state)
-    if batch.author is not None and stored is not None and stored.row is not None and batch.needs_new_stamp(row, stored):
-        _sign_anew(
-            batch.connection, stored.row.columns, [each for each in losses if each.status == "open" and each.outranks(stored)]
-        )
+    if batch.author is not None:
+        undecided = [each for each in losses if each.status == "open" and each.outranks(stored)]
+        columns = stored.row.columns if stored is not None and stored.row is not None else None
+        if columns is not None and batch.needs_new_stamp(row, stored):
+            columns = _sign_anew(batch.connection, columns, undecided)
+        _withdraw_lost_rights(batch.connection, undecided, columns)
     return None
+
+
+def _withdraw_lost_rights(connection: SigningConnection, losses: Sequence[Loss], kept: Columns | None) -> None:
+    """The users of a lost definition have counted during the hold. A server without the database learns only from the ledger that
+    they no longer do.
+    """
+    for state in (each.state for each in losses):
+        if state.row is not None:
+            # The application itself is not withdrawn, because a `restore` after `keep` can still bring it.
+            bare = application_to_row(application_without_rights(state.row.columns, is_signed=True), state.version)
+            staying = APPLICATIONS.rights_of(bare) | APPLICATIONS.rights_of(kept or bare)
+            connection.signer.withdraw(APPLICATIONS.rights_of(state.row.columns) - staying, state.stamp)
 
 
 def _find_undone_removals(decisions: Decisions, stored: RowState, lost: RowState) -> set[tuple[str, str]]:
@@ -90,8 +104,8 @@ def _find_undone_removals(decisions: Decisions, stored: RowState, lost: RowState
     return {(before.name, each) for each in removed}
 
 
-def _sign_anew(connection: SigningConnection, columns: Columns, losses: Sequence[Loss]) -> None:
-    """The database's definition counts again, but without the rights that these lost changes have taken away."""
+def _sign_anew(connection: SigningConnection, columns: Columns, losses: Sequence[Loss]) -> Columns:
+    """The database's definition counts again, but without the rights that these lost changes have taken away. Returns its row."""
     withdrawn, rights = connection.signer.inspect(APPLICATIONS, columns).withdrawn, APPLICATIONS.rights_of(columns)
     for state in (each.state for each in losses):
         is_own = state.row is not None and state.identity == (columns["created_at"] or 0)
@@ -101,6 +115,7 @@ def _sign_anew(connection: SigningConnection, columns: Columns, losses: Sequence
     rows.put(t.application, connection.signer.sign(APPLICATIONS, new | {"fields": _keep_marks(new, columns)}, columns))
     rows.announce(Change("application", columns["name"]))
     rows.send(connection)
+    return new
 
 
 def _keep_marks(new: Columns, old: Columns) -> list[object]:
@@ -116,7 +131,8 @@ def _plan_definition(connection: SigningConnection, state: RowState, *, gives_ri
     """
     assert state.row is not None  # noqa: S101  for the type checker
     signer, columns = connection.signer, state.row.columns
-    rest = without_withdrawn_rights(columns, signer.inspect(APPLICATIONS, columns).withdrawn)
+    withdrawn = signer.inspect(APPLICATIONS, columns).withdrawn
+    rest = without_withdrawn_rights(columns, withdrawn)
     after = (parse_application(rest) if rest else application_without_rights(columns, is_signed=True)).visible_to_callers
     if after is None:
         return "it was being deleted"
@@ -142,7 +158,7 @@ def _plan_definition(connection: SigningConnection, state: RowState, *, gives_ri
     if not gives_rights:
         present = application_from_verdict(old, signer.inspect(APPLICATIONS, old)) if old is not None else None
         limited = limit_rights(after, present)[0] if present and present.identity == after.created_at else without_rights(after)
-        remarks += ["it gets no right back: write it again"] if limited != after else []
+        remarks += ["it gets no right back: write it again"] if rest and (limited != after or withdrawn) else []
         after = limited
     remark = f" ({'; '.join(remarks)})" if remarks else ""
     stamp, author = state.stamp if rest and gives_rights else None, find_author(state)
