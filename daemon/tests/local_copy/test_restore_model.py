@@ -25,7 +25,7 @@ def seeds() -> list[object]:
     if wanted := os.environ.get("HOLDFAST_RESTORE_SEEDS"):
         first, _, last = wanted.partition("-")
         return list(range(int(first), int(last or first) + 1))
-    return [1, *(pytest.param(each, marks=pytest.mark.slow) for each in (2, 3, 4, 5, 9, 2208))]
+    return [1, *(pytest.param(each, marks=pytest.mark.slow) for each in (2, 3, 4, 5, 9, 2208, 3323, 3447))]
 
 
 def find_failure(root: Path, steps: Sequence[Step]) -> tuple[int, str] | None:

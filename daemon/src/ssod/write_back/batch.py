@@ -106,7 +106,13 @@ class Batch:
         del self.found[row], self.losses[row], self.choices[row]
 
     def needs_new_stamp(self, row: RowId, state: RowState | None) -> bool:
-        """Whether a server may know a later change than this one, which is to count."""
+        """Whether a server may know a later change than this one, which is to count. A kept row has the `keep` after it, even if
+        the database has lost that too.
+        """
+        if state is not None and any(
+            each.status == "kept" and each.state.stamp == state.stamp < each.rank for each in self.found[row].losses
+        ):
+            return True
         others = [each.state for each in self.found[row].losses] + list(filter(None, [self.found[row].stored]))
         return state is None or any(map(state.is_older_than, others))
 
