@@ -22,7 +22,7 @@
         tasks_from: read_certificate
       ignore_errors: true  # noqa: ignore-errors
       ignore_unreachable: true
-      timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
+      timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
 
 - name: Make all servers refuse the client
   hosts: sso_servers

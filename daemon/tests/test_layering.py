@@ -155,7 +155,7 @@ def test_plugins_never_import_the_daemon() -> None:
     # The Python of a host, with which these tests also run, cannot parse the code for the control node.
     statement = re.compile(r"^ *(lazy )?(from ssod[\w.]* import |import ssod\b)", re.MULTILINE)
     assert [path for path in files if statement.search(path.read_text())] == [
-        PLUGINS / "module_utils/_environment_state.py",  # in the text of a program for the Python of ssod
+        PLUGINS / "module_utils/_ssod/environment.py",  # in the text of a program for the Python of ssod
         PLUGINS / "plugin_utils/_client/mock.py",
         PLUGINS / "plugin_utils/_client/upgrade.py",  # in the text of a program, too
     ]

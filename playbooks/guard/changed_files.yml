@@ -13,6 +13,6 @@
         msg: "{{ _sso_lines }}"
       vars:
         _sso_lines: >-
-          {{ '_control_node.changed_files.describe_changes' | holdfast.sso._decide(before=__sso_control_node.listing, notes=__sso_control_node.notes) }}
+          {{ '_folder.changed_files.describe_changes' | holdfast.sso._decide(before=__sso_control_node.listing, notes=__sso_control_node.notes) }}
       run_once: true
       when: __sso_control_node.listing is defined and _sso_lines is truthy

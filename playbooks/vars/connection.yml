@@ -6,8 +6,8 @@ ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
 #   needed    the user's timeout, and at least 30 s
 #   wanted    the user's timeout
 #   optional  3 s. This is the default for a host that has not answered earlier in the run
-# With the actions that ask a host first, such as server_info, a shorter limit is only for the TCP connection (plugin_utils/_login.py).
+# With the actions that ask a host first, such as server_info, a shorter limit is only for the TCP connection (plugin_utils/_ansible/login.py).
 ansible_ssh_timeout: >-
-  {{ '_login.ssh_timeout' | holdfast.sso._decide(
+  {{ '_ansible.login.ssh_timeout' | holdfast.sso._decide(
        host_is=_sso_host_is | default('optional' if __sso_info.unreachable is defined else 'needed'),
        host=inventory_hostname, short_name=inventory_hostname_short, hostvars=hostvars) }}

@@ -12,24 +12,24 @@ import tomllib
 import typing as t
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, CREDENTIALS_DIRECTORY, PLAN_FILE, SSOCTL, parse_status
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import (
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import CONFIG_FILE, CREDENTIALS_DIRECTORY, PLAN_FILE, SSOCTL, parse_status
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.delivery_action import (
     REFUSED,
     DeliveryAction,
     Result,
     list_inventory_servers,
     render_config,
 )
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import UNFINISHED_LOGIN, ask_patiently
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.addresses import compare_server_lists
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.yaml_values import variable_typo_warnings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import list_template_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Entry, Host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import document_entry
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.upgrade import is_lenient, list_staying, make_script
-from ansible_collections.holdfast.sso.plugins.plugin_utils._login import UNFINISHED_LOGIN, ask_patiently
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.addresses import compare_server_lists
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import variable_typo_warnings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 SPEC = {
     "act": {"type": "str", "choices": ["read", "check_upgrade", "apply", "mock"], "required": True},

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Refuses a run that lacks hosts or variables. plugin_utils/_guard/needs.py says what each playbook needs."""
+"""Refuses a run that lacks hosts or variables. plugin_utils/_checks/playbooks.py says what each playbook needs."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from ansible_collections.holdfast.sso.plugins.action.role_variables import (
     load_variable_specs,
     variable_typo_warnings,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._guard.needs import Run, find_errors, find_warnings
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.playbooks import Run, find_errors, find_warnings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import NOTHING_CHANGED, refusal
 
 SPEC = {"playbook": {"type": "str", "required": True}}
 

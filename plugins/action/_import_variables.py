@@ -14,16 +14,16 @@ from ansible.inventory.group import Group
 from ansible.inventory.host import Host
 from ansible.utils.display import Display
 from ansible.vars.plugins import get_vars_from_inventory_sources
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import is_printed_intact
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.masking import is_printed_intact
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import first_dns_name, load_certificates
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import environment_variables, find_endpoints, remote_reader
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate import CertificateFiles, find_certificate_files
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
-from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_unused_definitions, find_variables
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.base import environment_variables, find_endpoints, remote_reader
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.certificate import CertificateFiles, find_certificate_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.client import RemoteReader
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import NOTHING_CHANGED, refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._store.variable_import import find_unused_definitions, find_variables
 
 NO_CERTIFICATE = "sso_lookup_certificate is not set, so the lookups work only on an SSO server (docs/guide/move-from-ansible-vault.md)"
 

@@ -11,7 +11,7 @@ import typing as t
 
 from ansible import constants as C
 from ansible.playbook.play_context import PlayContext
-from ansible_collections.holdfast.sso.plugins.plugin_utils._nested_action import SPEC, NestedAction, with_python
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.nested_action import SPEC, NestedAction, with_python
 
 
 class ActionModule(NestedAction):

@@ -10,9 +10,9 @@ import os
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 DIRECTORY = "rclone.d"
 DIRECTORY_ON_SERVERS = "/etc/ssod/rclone.d"

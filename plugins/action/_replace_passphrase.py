@@ -11,15 +11,15 @@ import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.action.passphrase import generate_passphrase
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
-from ansible_collections.holdfast.sso.plugins.module_utils._text import decode_file, single_line
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import require_lasting
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import parse_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.kept_passphrases import name_for_old_passphrase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.passphrase_check import find_flaw, passes_check
+from ansible_collections.holdfast.sso.plugins.module_utils._api.masking import hide_in_output
+from ansible_collections.holdfast.sso.plugins.module_utils._api.text import decode_file, single_line
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_history import parse_history
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import require_lasting
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.kept_passphrases import name_for_old_passphrase
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.passphrase_check import find_flaw, passes_check
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.runner import LastingFile
 
 MIN_LENGTH = 12  # ssod makes no backup with a shorter one
 

@@ -10,7 +10,7 @@ import typing as t
 
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 SPEC = {
     "msg": {"type": "raw", "required": True},

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 SPEC = {"allow_serial": {"type": "bool", "default": False}}
 # The ends of the names, because Mitogen has its own variants.

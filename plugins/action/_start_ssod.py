@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._nested_action import NestedAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import ShellAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.nested_action import NestedAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import ShellAction
 
 SPEC = {"state": {"type": "str", "choices": ["started", "restarted"], "required": True}}
 # The field leaves out what systemd writes about each of its attempts. systemd gives a start 90 s.

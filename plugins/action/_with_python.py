@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._nested_action import SPEC, NestedAction, with_python
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.nested_action import SPEC, NestedAction, with_python
 
 
 class ActionModule(NestedAction):

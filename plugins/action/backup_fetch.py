@@ -12,11 +12,11 @@ import pathlib
 import typing as t
 
 from ansible.errors import AnsibleActionFail
-from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import ABOUT_SUFFIX, keep_backup, name_to_keep
-from ansible_collections.holdfast.sso.plugins.module_utils._files import sha256_hex
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import ABOUT_SUFFIX, keep_backup, name_to_keep
+from ansible_collections.holdfast.sso.plugins.module_utils._host.files import sha256_hex
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 
 class ActionModule(ControlNodeAction):

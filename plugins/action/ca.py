@@ -15,13 +15,13 @@ import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import ownership
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, ca_history, kept_names
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import inherited_revocations, make_ca, utc_now
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import ca_history, ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ca_files import inherited_revocations, make_ca, utc_now
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.runner import LastingFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, kept_names
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate, read_client_copies
 
 HOST_FILES = ("server.pem", "ca.pem", "server.key", ca_history.FILE_NAME)

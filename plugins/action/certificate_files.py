@@ -9,8 +9,8 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.modules.certificate_files import SPEC, check_certificate_files
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
 
 
 class ActionModule(ControlNodeAction):

@@ -4,7 +4,7 @@
 
 """Admits a run that changes an environment: this control node must have the environment's newest files, keep new ones, and get the lock.
 
-plugin_utils/_control_node/ownership.py, old_folder.py and runner.py decide.
+plugin_utils/_folder/ownership.py, old_folder.py and runner.py decide.
 """
 
 from __future__ import annotations
@@ -13,20 +13,20 @@ import glob
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node import comparison, environment_id, ownership
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.changed_files import list_files
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.inspection import inspect_control_node
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import find_runner, lasting_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.lock import lock_environment
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import INCIDENT_PLAYBOOKS, Verdict
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import PROTECTION_SPEC, read_backup_settings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import comparison, environment_id, ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import PROTECTION_SPEC, read_backup_settings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ca_files import make_ca
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.changed_files import list_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.inspection import inspect_control_node
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import find_runner, lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.lock import lock_environment
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.old_folder import INCIDENT_PLAYBOOKS, Verdict
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.runner import LastingFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import NOTHING_CHANGED, refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca_files import make_ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import NOTHING_CHANGED, refusal
 
 # Up to release 0.5.0, a run left this note in place of the certificate of a CA that had moved. The path of the CA follows.
 CA_MOVED_NOTE = b"This is no certificate. The CA of this environment is in "

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusing_module import RefusingModuleAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.refusing_module import RefusingModuleAction
 
 
 class ActionModule(RefusingModuleAction):

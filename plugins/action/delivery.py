@@ -9,8 +9,8 @@ from __future__ import annotations
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CONFIG_FILE, PLAN_FILE
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.action import (
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import CONFIG_FILE, PLAN_FILE
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.delivery_action import (
     REFUSED,
     DeliveryAction,
     Result,
@@ -25,7 +25,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries im
     read_name,
 )
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 NO_CLIENT = "this host is no client yet: put it into the group sso_clients, and run site.yml or the role holdfast.sso.client"
 

@@ -14,24 +14,24 @@ import os
 import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import ABOUT_SUFFIX
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import (
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import ABOUT_SUFFIX
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import (
     ControlNodeFileError,
     ControlNodeFiles,
     make_directories,
     sync_path,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
-from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup import (
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.runner import LastingFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.environment_backup import (
     SECRET_FILE,
     Pair,
     choose_dump_host,
     dump_errors,
     next_dump_name,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
 
 INCOMPLETE_SUFFIX = ".part"
 

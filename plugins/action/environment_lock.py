@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.lock import lock_environment
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.lock import lock_environment
 
 
 class ActionModule(ControlNodeAction):

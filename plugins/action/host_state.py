@@ -16,8 +16,8 @@ from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.action.secret_copy import MEMORY
 from ansible_collections.holdfast.sso.plugins.action.server_info import ActionModule as ServerInfoAction
 from ansible_collections.holdfast.sso.plugins.action.server_info import module_failed_to_start
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.platforms import describe_platform, find_platform
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.ports import Probe, Source, plan_probes
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.ports import Probe, Source, plan_probes
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import describe_platform, find_platform
 
 
 class ActionModule(ServerInfoAction):

@@ -10,28 +10,28 @@ import dataclasses
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.action.tls_files import make_script
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.environment_id import HEADING, shared_folder_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import lasting_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.old_folder import INCIDENT_PLAYBOOKS, judge_folder
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import parse_host_contents
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master import backup_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_folder import (
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import ShellAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import backup_history
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import (
     PROTECTION_SPEC,
     read_backup_settings,
     read_folder_backup,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_backup
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups import find_backup
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.environment_id import HEADING, shared_folder_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import lasting_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.old_folder import INCIDENT_PLAYBOOKS, judge_folder
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ownership import parse_host_contents
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.runner import LastingFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.vault import AnsibleVault
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import (
     MasterPlan,
     MasterRun,
     master_errors,
     plan_master,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import ShellAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 SPEC: dict[str, t.Any] = {
     "purpose": {"type": "str", "choices": ["site", "backup", "rotate", "passphrase"], "required": True},

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import YamlCheckingAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.yaml_values import YamlCheckingAction
 
 
 class ActionModule(YamlCheckingAction):

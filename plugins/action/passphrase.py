@@ -13,11 +13,11 @@ import secrets
 import string
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.job import require_lasting
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.runner import LastingFile
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.module_utils._api.masking import hide_in_output
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import require_lasting
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.runner import LastingFile
 
 PASSPHRASE_LENGTH = 32  # letters and digits, which are as hard to guess as a key of 190 bits
 

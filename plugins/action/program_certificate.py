@@ -17,15 +17,15 @@ import typing as t
 from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.filter.as_list import as_list
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._host.ports import split_address
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, is_issued_by, load_certificates
-from ansible_collections.holdfast.sso.plugins.module_utils._ports import split_address
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.revocation import is_key_revoked
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.servers import Address, list_endpoints
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import program_copy
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.revocation import is_key_revoked
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import Address, list_endpoints
 
 # The names that ssod accepts when it revokes a certificate (VALID_NAME_PATTERN in its core/names.py).
 PROGRAM_NAME_PATTERN = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,126}[A-Za-z0-9])?")

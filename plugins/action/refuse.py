@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 # `reasons` is not a list here, because Ansible would split one reason at its commas.
 SPEC = {

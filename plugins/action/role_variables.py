@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks the variables of this collection's roles. plugin_utils/_yaml_checks.py decides which values were changed."""
+"""Checks the variables of this collection's roles. plugin_utils/_checks/yaml_values.py decides which values were changed."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ import typing as t
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.validation import check_type_dict
 from ansible.module_utils.common.yaml import yaml_load
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshots import KEEP_RANGES, place_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._refusal import refusal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import (
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.yaml_values import (
     FileReader,
     misspelled_name_errors,
     number_variable_yaml_errors,
     text_variable_yaml_errors,
     variable_typo_warnings,
 )
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.snapshot_places import KEEP_RANGES, place_errors
 
 ROLES_DIR = pathlib.Path(__file__).resolve().parents[2] / "roles"
 TEXT_OPTION_TYPES = {"str", "path"}

@@ -19,8 +19,8 @@ import typing as t
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._login import MODULE_SECONDS, ask_patiently
-from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import can_switch_pipelining_off
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import MODULE_SECONDS, ask_patiently
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import can_switch_pipelining_off
 
 
 def module_failed_to_start(result: t.Mapping[str, t.Any]) -> bool:

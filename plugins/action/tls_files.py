@@ -10,11 +10,11 @@ import shlex
 import typing as t
 
 from ansible.errors import AnsibleActionFail
-from ansible_collections.holdfast.sso.plugins.plugin_utils._login import ask_patiently
-from ansible_collections.holdfast.sso.plugins.plugin_utils._shell import ShellAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import ask_patiently
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import ShellAction
 
 SPEC = {"paths": {"type": "list", "elements": "str", "required": True}}
-# plugin_utils/_control_node/ownership.py reads this form. The directory of the backup belongs to the operator, so root follows no link there.
+# plugin_utils/_folder/ownership.py reads this form. The directory of the backup belongs to the operator, so root follows no link there.
 SCRIPT = """for file in {paths}; do
   [ -e "$file" ] || continue
   case $file in *.age | *.age.about.json) [ ! -L "$file" ] || continue ;; esac

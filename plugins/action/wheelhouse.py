@@ -14,8 +14,8 @@ import sys
 import typing as t
 
 from ansible.errors import AnsibleActionFail
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import platform_name
 
 BUILDER = pathlib.Path(__file__).resolve().parents[2] / "roles/server/files/wheelhouse"

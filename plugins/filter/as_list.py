@@ -45,7 +45,7 @@ import re
 import typing as t
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.holdfast.sso.plugins.module_utils._text import split_principals
+from ansible_collections.holdfast.sso.plugins.module_utils._api.text import split_principals
 
 # A list as in YAML, such as [group:a, group:b].
 _UNQUOTED_LIST_PATTERN = re.compile(r"""\s*\[([^\[\]{}"'\u201c\u201d]*)\]\s*""")

@@ -36,12 +36,9 @@ _value:
   type: str
 """
 
-import os
 import typing as t
 
-
-def full_path(path: t.Any) -> str:
-    return os.path.abspath(os.path.expanduser(str(path))) if path else ""
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 
 
 class FilterModule:

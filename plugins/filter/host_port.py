@@ -40,10 +40,7 @@ _value:
 
 import typing as t
 
-
-def host_port(host: t.Any, port: t.Any) -> str:
-    name = str(host).strip("[]")
-    return f"[{name}]:{int(port)}" if ":" in name else f"{name}:{int(port)}"
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import host_port
 
 
 class FilterModule:

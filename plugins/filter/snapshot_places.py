@@ -39,7 +39,7 @@ _value:
 import typing as t
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.snapshots import PlacesError, parse_places
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.snapshot_places import PlacesError, parse_places
 
 
 def snapshot_places(value: t.Any) -> list[dict[str, t.Any]]:

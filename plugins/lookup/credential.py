@@ -57,11 +57,11 @@ _raw:
 import typing as t
 
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._bytecode import keeping_bytecode
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.bytecode import keeping_bytecode
 
 with keeping_bytecode():
-    from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
-    from ansible_collections.holdfast.sso.plugins.plugin_utils._lookup import (
+    from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient
+    from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.base import (
         hide_values,
         list_names,
         require_field_value,

@@ -18,7 +18,7 @@ description:
   - Only the roles of this collection use this module. It can change in any release.
 options:
   changes:
-    description: The addresses. C(AddressChange) in C(module_utils/_addresses.py) describes the keys.
+    description: The addresses. C(AddressChange) in C(module_utils/_ssod/addresses.py) describes the keys.
     type: list
     elements: dict
     default: []
@@ -53,14 +53,14 @@ problems:
 from concurrent.futures import ThreadPoolExecutor
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._addresses import (
+from ansible_collections.holdfast.sso.plugins.module_utils._host.ports import MAX_PARALLEL_PROBES
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.addresses import (
     AddressChange,
     Listener,
     find_ca_file,
     find_listener_problem,
     find_problem,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._ports import MAX_PARALLEL_PROBES
 
 SPEC = {
     "changes": {"type": "list", "elements": "dict", "default": []},

@@ -58,11 +58,11 @@ key_ids:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._backup_request import BACKUP_RULES, BACKUP_SPEC, send_backup
-from ansible_collections.holdfast.sso.plugins.module_utils._environment_state import LEDGER, find_successors
-from ansible_collections.holdfast.sso.plugins.module_utils._host_state import read_file
-from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.request import BACKUP_RULES, BACKUP_SPEC, send_backup
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.environment import LEDGER, find_successors
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.host_state import read_file
 
 
 def find_gaps(comparison: t.Mapping[str, t.Any], secret: t.Mapping[str, t.Any], ledger: bytes) -> list[str]:

@@ -74,9 +74,9 @@ taken_out_of:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import exclude_principals
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._store.principals import exclude_principals
 
 SPEC: dict[str, t.Any] = {
     "name": {"type": "str", "required": True},

@@ -67,7 +67,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync i
     parse_runtime,
     read_setting,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import parse_clusters
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.clusters import parse_clusters
 
 SPEC: dict[str, t.Any] = {
     "may_be_down": {"type": "bool", "default": False},

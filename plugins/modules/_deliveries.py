@@ -65,10 +65,10 @@ import shutil
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as deliveries
-from ansible_collections.holdfast.sso.plugins.module_utils._files import write_atomically
-from ansible_collections.holdfast.sso.plugins.module_utils._polling import poll
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.polling import poll
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import request as deliveries
+from ansible_collections.holdfast.sso.plugins.module_utils._host.files import write_atomically
 
 SPEC: dict[str, t.Any] = {"request": {"type": "str", "required": True, "no_log": True}}
 LOCK_FILE = "/run/holdfast-deliveries.lock"

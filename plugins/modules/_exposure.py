@@ -57,10 +57,10 @@ import json
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._exposure import PENDING_SUFFIX, Seen, describe_copies, judge_config
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import exclude_principals, list_environment_readers
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._store.exposure import PENDING_SUFFIX, Seen, describe_copies, judge_config
+from ansible_collections.holdfast.sso.plugins.module_utils._store.principals import exclude_principals, list_environment_readers
 
 SPEC: dict[str, t.Any] = {
     "principal": {"type": "str", "required": True},

@@ -52,7 +52,7 @@ import tempfile
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import find_real_setup
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import find_real_setup
 
 SPEC: dict[str, t.Any] = {"request": {"type": "str", "required": True, "no_log": True}}
 SYSTEMD_IS_RUNNING = "/run/systemd/system"

@@ -49,7 +49,7 @@ names:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._addresses import (
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.addresses import (
     find_configured_hosts,
     leads_to_this_host,
     read_configured_addresses,

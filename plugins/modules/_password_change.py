@@ -78,12 +78,12 @@ summary:
 import typing as t
 import uuid
 
-from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
-from ansible_collections.holdfast.sso.plugins.module_utils._masking import hide_in_output
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._polling import poll
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import list_environment_readers
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.masking import hide_in_output
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.polling import poll
+from ansible_collections.holdfast.sso.plugins.module_utils._store.generation import parse_generation_rules
+from ansible_collections.holdfast.sso.plugins.module_utils._store.principals import list_environment_readers
 
 SPEC: dict[str, t.Any] = {
     "entry": {"type": "str", "required": True},

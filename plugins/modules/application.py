@@ -281,11 +281,11 @@ import re
 import time
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import exclude_principals, warn_about_unknown_principals
-from ansible_collections.holdfast.sso.plugins.module_utils._secret_fields import is_masked_by_default
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, SsodRefusal
-from ansible_collections.holdfast.sso.plugins.module_utils._views import application_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import application_view
+from ansible_collections.holdfast.sso.plugins.module_utils._store.principals import exclude_principals, warn_about_unknown_principals
+from ansible_collections.holdfast.sso.plugins.module_utils._store.secret_fields import is_masked_by_default
 
 SPEC: dict[str, t.Any] = {
     "name": {"type": "str", "required": True},

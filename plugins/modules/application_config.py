@@ -179,11 +179,16 @@ new_dates:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._generation import parse_generation_rules
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, read_versions, require_no_deleted_password, require_no_loss
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError, SsodRefusal
-from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._store.generation import parse_generation_rules
+from ansible_collections.holdfast.sso.plugins.module_utils._store.overwrites import (
+    DATA_LOSS_OPTION,
+    read_versions,
+    require_no_deleted_password,
+    require_no_loss,
+)
+from ansible_collections.holdfast.sso.plugins.module_utils._store.values import mark_changed_fields, secret_values_body
 
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},

@@ -82,9 +82,9 @@ configs:
       version_added: 0.3.0
 """
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
-from ansible_collections.holdfast.sso.plugins.module_utils._views import application_config_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import application_config_view
 
 
 def read_application_configs(api: SsodClient, application: str, name: str | None) -> list[Fields]:

@@ -164,12 +164,12 @@ changes:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import DATA_LOSS_OPTION, read_versions, require_no_loss
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._values import mark_changed_fields, secret_values_body
-from ansible_collections.holdfast.sso.plugins.module_utils._views import credential_mapping_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import credential_mapping_view
+from ansible_collections.holdfast.sso.plugins.module_utils._store.overwrites import DATA_LOSS_OPTION, read_versions, require_no_loss
+from ansible_collections.holdfast.sso.plugins.module_utils._store.principals import warn_about_unknown_principals
+from ansible_collections.holdfast.sso.plugins.module_utils._store.values import mark_changed_fields, secret_values_body
 
 MAPPING_KEY_FIELDS = ("application", "principal")
 PUBLIC_MAPPING_FIELDS = (

@@ -64,9 +64,9 @@ mappings:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
-from ansible_collections.holdfast.sso.plugins.module_utils._views import credential_mapping_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import credential_mapping_view
 
 # The daemon returns at most this many mappings at once.
 MAPPINGS_PER_PAGE = 1000

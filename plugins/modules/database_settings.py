@@ -105,7 +105,12 @@ refusals:
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.server import (
+    PostgreSQL,
+    read_postgres_state,
+    reload_postgres_settings,
+)
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.settings import (
     POSTGRES_REFUSAL,
     DesiredPostgresSettings,
     files_needing_reload,
@@ -113,11 +118,6 @@ from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
     postgres_settings_errors,
     postgres_settings_warnings,
     settings_needing_restart,
-)
-from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_server import (
-    PostgreSQL,
-    read_postgres_state,
-    reload_postgres_settings,
 )
 
 SPEC: dict[str, t.Any] = {

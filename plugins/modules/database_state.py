@@ -152,7 +152,8 @@ import stat
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._database_plan import (
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.clusters import PostgresCluster, Shell, find_clusters
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.plan import (
     choose_cluster,
     cluster_choice_error,
     encoding_errors,
@@ -162,7 +163,8 @@ from ansible_collections.holdfast.sso.plugins.module_utils._database_plan import
     read_block,
     read_logins,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.server import PostgreSQL, read_postgres_state
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.settings import (
     POSTGRES_REFUSAL,
     DesiredPostgresSettings,
     files_needing_reload,
@@ -170,8 +172,6 @@ from ansible_collections.holdfast.sso.plugins.module_utils._postgresql import (
     postgres_settings_warnings,
     settings_needing_restart,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import PostgresCluster, Shell, find_clusters
-from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_server import PostgreSQL, read_postgres_state
 
 SPEC: dict[str, t.Any] = {
     "cluster": {"type": "str", "default": ""},

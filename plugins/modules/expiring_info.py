@@ -89,7 +89,7 @@ expiring:
       type: str
 """
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
 
 
 def main() -> None:

@@ -121,9 +121,9 @@ same_values:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._history import ENTRY_OPTIONS, entry_path
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._store.history import ENTRY_OPTIONS, entry_path
 
 SPEC: dict[str, t.Any] = {
     "application": {"type": "str", "required": True},

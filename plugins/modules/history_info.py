@@ -152,10 +152,10 @@ config:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._history import ENTRY_OPTIONS, entry_path
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
-from ansible_collections.holdfast.sso.plugins.module_utils._views import application_config_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import application_config_view
+from ansible_collections.holdfast.sso.plugins.module_utils._store.history import ENTRY_OPTIONS, entry_path
 
 SPEC: dict[str, t.Any] = {"application": {"type": "str"}, **ENTRY_OPTIONS, "version": {"type": "int"}, "since": {"type": "str"}}
 

@@ -118,14 +118,14 @@ server:
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils import _environment_state, _host_state
-from ansible_collections.holdfast.sso.plugins.module_utils._addresses import read_configured_addresses
-from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import status_view
+from ansible_collections.holdfast.sso.plugins.module_utils._host.ports import probe_ports
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import corosync
-from ansible_collections.holdfast.sso.plugins.module_utils._ports import probe_ports
-from ansible_collections.holdfast.sso.plugins.module_utils._postgresql_clusters import find_clusters
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._views import status_view
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.clusters import find_clusters
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import environment, host_state
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.addresses import read_configured_addresses
 
 READ_SPEC: dict[str, t.Any] = {
     "root": {"type": "path", "default": "/opt/ssod"},
@@ -159,31 +159,31 @@ def main() -> None:
         status = status_view(module.api.get("status"))
     except SsodError as error:
         status = {"msg": error.full_message()}
-    clusters, ledger, url = find_clusters(shell), _environment_state.read_ledger(), params["database_url"]
-    database = _environment_state.probe_database(shell, url, params["database_password_file"], status) if url else None
+    clusters, ledger, url = find_clusters(shell), environment.read_ledger(), params["database_url"]
+    database = environment.probe_database(shell, url, params["database_password_file"], status) if url else None
     host = {
-        "platform": _host_state.read_platform(shell),
+        "platform": host_state.read_platform(shell),
         "closed_ports": probe_ports(module.params["connect"]),
         "parts": [
-            *_host_state.read_parts(any(not each.needs_initdb for each in clusters)),
-            *_environment_state.find_server_parts(ledger, database),
-            *(_environment_state.find_postgresql_parts(shell, clusters) if params["is_database_host"] else []),
+            *host_state.read_parts(any(not each.needs_initdb for each in clusters)),
+            *environment.find_server_parts(ledger, database),
+            *(environment.find_postgresql_parts(shell, clusters) if params["is_database_host"] else []),
         ],
         "addresses": read_configured_addresses(),
         "ledger": ledger,
-        "has_audit_log": os.path.exists(_host_state.AUDIT_LOG),
+        "has_audit_log": os.path.exists(host_state.AUDIT_LOG),
         "has_key": os.path.exists("/etc/ssod/tls/server.key"),
         "database": database,
-        "restore_note": _environment_state.read_restore_note(),
-        "cluster_members": corosync.list_members(_host_state.read_file(corosync.CONFIG).decode(errors="replace")),
+        "restore_note": environment.read_restore_note(),
+        "cluster_members": corosync.list_members(host_state.read_file(corosync.CONFIG).decode(errors="replace")),
         "postgresql": [each._asdict() for each in clusters],
-        "files": _host_state.describe_files(params["hashed"], params["listed"]),
-        **_host_state.read_builds(params["root"]),
-        "accounts": _host_state.read_accounts(params["accounts"]),
-        "rights_check": _host_state.read_rights_check(),
-        "may_become_master": bool(_host_state.find_lines(_host_state.CONFIG, r" *may_become_master *= *true")),
-        "sealing": _host_state.read_sealing(params["pin_file"]),
-        "unit": _host_state.read_unit(shell, params["fingerprints"]),
+        "files": host_state.describe_files(params["hashed"], params["listed"]),
+        **host_state.read_builds(params["root"]),
+        "accounts": host_state.read_accounts(params["accounts"]),
+        "rights_check": host_state.read_rights_check(),
+        "may_become_master": bool(host_state.find_lines(host_state.CONFIG, r" *may_become_master *= *true")),
+        "sealing": host_state.read_sealing(params["pin_file"]),
+        "unit": host_state.read_unit(shell, params["fingerprints"]),
     }
     module.exit_unchanged(host=host, **status)
 

@@ -75,9 +75,9 @@ import re
 import typing as t
 from urllib.parse import urlsplit
 
-from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._host.files import read_file_if_exists
 
 SPEC: dict[str, t.Any] = {
     "services": {"type": "dict", "default": {}},

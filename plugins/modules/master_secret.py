@@ -134,9 +134,9 @@ import datetime
 import time
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._views import master_secret_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import master_secret_view
 
 SPEC: dict[str, t.Any] = {
     "state": {"type": "str", "choices": ["present", "prepared", "rotated", "renewed"], "default": "present"},

@@ -168,22 +168,22 @@ import os
 import platform
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import (
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError, impersonate_unix_user
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.credentials import PASSPHRASE_ARGUMENT_SPEC, backup_credential
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import (
     ABOUT_SUFFIX,
     keep_backup,
     name_to_keep,
     read_description,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._credentials import PASSPHRASE_ARGUMENT_SPEC, backup_credential
-from ansible_collections.holdfast.sso.plugins.module_utils._files import (
+from ansible_collections.holdfast.sso.plugins.module_utils._host.files import (
     file_mode_error,
     read_file_if_exists,
     set_file_permissions,
     sha256_hex,
     staged_file,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError, impersonate_unix_user
 
 SPEC: dict[str, t.Any] = {
     **PASSPHRASE_ARGUMENT_SPEC,

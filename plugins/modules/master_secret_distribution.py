@@ -77,8 +77,8 @@ distribution:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule
 
 SPEC: dict[str, t.Any] = {
     "servers": {"type": "list", "elements": "str"},

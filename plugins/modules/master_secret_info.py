@@ -64,8 +64,8 @@ rotation:
       type: bool
 """
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._views import master_secret_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import master_secret_view
 
 
 def main() -> None:

@@ -110,8 +110,8 @@ restored:
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._backup_request import BACKUP_RULES, BACKUP_SPEC, send_backup
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.request import BACKUP_RULES, BACKUP_SPEC, send_backup
 
 SPEC: dict[str, t.Any] = {**BACKUP_SPEC, "keep_prunes": {"type": "bool", "default": True}}
 

@@ -80,8 +80,8 @@ extends_documentation_fragment:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._views import master_server_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import master_server_view
 
 SPEC: dict[str, t.Any] = {
     "state": {"type": "str", "choices": ["active", "inactive"], "required": True},

@@ -41,8 +41,8 @@ extends_documentation_fragment:
   - holdfast.sso._results.master
 """
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._views import master_server_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import master_server_view
 
 
 def main() -> None:

@@ -68,16 +68,16 @@ snapshot_key:
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists
-from ansible_collections.holdfast.sso.plugins.module_utils._module import Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._snapshot_key import (
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import master_secret_view
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.snapshot_key import (
     CONFIG_PATH,
     KEY_PATH,
     has_permissions,
     needs_key,
     parse_backup_label,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._views import master_secret_view
+from ansible_collections.holdfast.sso.plugins.module_utils._host.files import read_file_if_exists
 
 SPEC: dict[str, t.Any] = {
     "config": {"type": "path", "default": CONFIG_PATH},

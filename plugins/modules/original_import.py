@@ -113,7 +113,7 @@ import json
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._module import trim_list_options
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import trim_list_options
 
 # The options that have the same name in ssoctl.
 SINGLE_VALUE_IMPORT_OPTIONS = ("accounts", "tables", "environment", "encoding")

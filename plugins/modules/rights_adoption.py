@@ -72,8 +72,8 @@ adoption:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule
 
 # There may be a million rows of these tables, so the result only counts them.
 COUNTED_TABLES = {"config": "configs", "mapping": "mappings"}

@@ -78,7 +78,7 @@ import shutil
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists
+from ansible_collections.holdfast.sso.plugins.module_utils._host.files import read_file_if_exists
 
 SPEC: dict[str, t.Any] = {
     "path": {"type": "path", "required": True},

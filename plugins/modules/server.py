@@ -95,9 +95,9 @@ server:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.module_utils._views import server_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import server_view
 
 SPEC: dict[str, t.Any] = {
     "name": {"type": "str", "required": True},

@@ -203,9 +203,9 @@ selftest:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient, SsodRefusal
-from ansible_collections.holdfast.sso.plugins.module_utils._views import status_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import status_view
 
 SERVER_INFO_FLAGS = ("selftest", "revocations", "everywhere", "may_be_down")
 

@@ -85,8 +85,8 @@ import shutil
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.holdfast.sso.plugins.module_utils._files import read_file_if_exists, staged_file
-from ansible_collections.holdfast.sso.plugins.module_utils._snapshot_key import (
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.snapshot_key import (
     CONFIG_PATH,
     KEY_FILE_MODE,
     KEY_PATH,
@@ -94,7 +94,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._snapshot_key import 
     needs_key,
     parse_backup_label,
 )
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._host.files import read_file_if_exists, staged_file
 
 SPEC: dict[str, t.Any] = {
     "backup": {"type": "str"},

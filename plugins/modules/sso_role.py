@@ -78,10 +78,10 @@ role:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._principals import warn_about_unknown_principals
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodClient
-from ansible_collections.holdfast.sso.plugins.module_utils._views import sso_role_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import sso_role_view
+from ansible_collections.holdfast.sso.plugins.module_utils._store.principals import warn_about_unknown_principals
 
 SPEC: dict[str, t.Any] = {
     "role": {

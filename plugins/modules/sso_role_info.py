@@ -53,8 +53,8 @@ roles:
   elements: dict
 """
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._views import sso_role_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import sso_role_view
 
 
 def main() -> None:

@@ -98,9 +98,9 @@ unit_credential:
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import ChangePlan, Fields, SsoModule, pick_fields
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodRefusal
-from ansible_collections.holdfast.sso.plugins.module_utils._views import unit_credential_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule, pick_fields
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import unit_credential_view
 
 UNIT_CREDENTIAL_KEY_FIELDS = ("application", "unit", "credential")
 SPEC: dict[str, t.Any] = {

@@ -47,8 +47,8 @@ unit_credentials:
   elements: dict
 """
 
-from ansible_collections.holdfast.sso.plugins.module_utils._module import SsoModule
-from ansible_collections.holdfast.sso.plugins.module_utils._views import unit_credential_view
+from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
+from ansible_collections.holdfast.sso.plugins.module_utils._api.views import unit_credential_view
 
 
 def main() -> None:

@@ -16,7 +16,7 @@ import pytest
 import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CREDENTIALS_DIRECTORY
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import CREDENTIALS_DIRECTORY
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OPENS_A_FILE = re.compile(

@@ -14,11 +14,11 @@ import pathlib
 import typing as t
 
 import jinja2
-from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import request as paths
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import Delivery
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Entry, Host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import Deliveries, document_entry, plan_deliveries
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.platforms import MIN_SYSTEMD
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import MIN_SYSTEMD
 
 TEMPLATES = pathlib.Path(__file__).resolve().parents[3] / "roles/client/templates"
 METRICS_FILE = "holdfast-deliver.prom"

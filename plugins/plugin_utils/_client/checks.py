@@ -10,10 +10,10 @@ import dataclasses
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.filter.full_path import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import HostPlatform, platform_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.platforms import HostPlatform, platform_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import platform_name
 
 

@@ -11,7 +11,7 @@ import re
 import shlex
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._yaml_checks import misspelled_name_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.yaml_values import misspelled_name_errors
 
 FILE_KEYS = ("template", "dest", "owner", "group", "mode", "validate")
 CREDENTIAL_KEYS = ("credential", "value", "unit")

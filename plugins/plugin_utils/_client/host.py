@@ -11,7 +11,7 @@ import dataclasses
 import json
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import request as paths
 
 Entry = dict[str, t.Any]  # of deliveries.json
 

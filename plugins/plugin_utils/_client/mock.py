@@ -12,11 +12,11 @@ import sys
 import types
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import CREDENTIALS_DIRECTORY, UNITS_DIRECTORY
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import CREDENTIALS_DIRECTORY, UNITS_DIRECTORY
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import Delivery
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import SECTIONS, credential_path, document_entry
-from ansible_collections.holdfast.sso.plugins.plugin_utils._mock import VARIABLE, MockValues
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.mock import VARIABLE, MockValues
 
 DAEMON_SOURCE = pathlib.Path(__file__).resolve().parents[3] / "daemon/src"
 

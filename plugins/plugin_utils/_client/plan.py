@@ -12,7 +12,7 @@ import json
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import RUNTIME_DIRECTORY, UNITS_DIRECTORY
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import RUNTIME_DIRECTORY, UNITS_DIRECTORY
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import Delivery
 
 # The section that loads credentials, for each type of unit that starts processes.

@@ -10,7 +10,7 @@ import dataclasses
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.ownership import parse_host_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ownership import parse_host_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate, load_first, read_client_copies
 

@@ -9,7 +9,7 @@
 import typing as t
 
 from ansible.errors import AnsibleError
-from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import parse_status
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import parse_status
 
 # The registered results that the role client leaves on a host.
 RESULTS = ("__sso_client_probe", "__sso_client_deliveries")

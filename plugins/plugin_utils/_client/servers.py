@@ -10,8 +10,8 @@ import hashlib
 import typing as t
 
 from ansible.errors import AnsibleActionFail, AnsibleUndefinedVariable
-from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import abbreviate_names
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import host_port
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import abbreviate_names
 
 DEFAULT_PORT = 7443
 

@@ -15,7 +15,7 @@ import os
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import request as paths
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Entry
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import DAEMON_SOURCE, import_templates
 

@@ -10,9 +10,9 @@ import ipaddress
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import read_setting
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.ports import QUORUM_DEVICE_PORT
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, link_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import Fields, Host, read_hosts
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.ports import QUORUM_DEVICE_PORT
 
 Hosts = t.Mapping[str, Host]
 LINK_VARIABLE, MEMBER_VARIABLE = "sso_cluster_link_address", "sso_database_member_address"

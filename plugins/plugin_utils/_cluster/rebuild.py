@@ -11,7 +11,9 @@ import dataclasses
 import typing as t
 from xml.etree import ElementTree
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.failover import master_is_active
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.addresses import is_same_address
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.fencing import fence_status_input
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, link_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals import IS_OFF, TIMED_OUT
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
@@ -21,8 +23,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey impor
     find_running_cluster,
     read_hosts,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.fencing import fence_status_input
 
 # The exit code of `timeout` for a missing program.
 NOT_FOUND = 127

@@ -7,7 +7,7 @@
 """Why the role cluster refuses a cluster, in the order in which the role checks.
 
 The role also refuses fence parameters that could power off the wrong member (`fence_errors`), and a distribution without a cluster stack
-(_preflight/platforms.py). Its tasks refuse a fence agent that no package has, and a quorum device that does not vote.
+(_model/platforms.py). Its tasks refuse a fence agent that no package has, and a quorum device that does not vote.
 """
 
 import dataclasses
@@ -18,9 +18,9 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import read_setting
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover import FENCING_SWITCHES
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.fencing import fence_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, online_nodes
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import Fields, Host, read_hosts
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.fencing import fence_errors
 
 OTHERS_RUN_IT = "or, if others run the database cluster, set sso_database_engine to external and sso_cluster_database_resource"
 SECRET_PARAMETER = re.compile("(?i)pass|secret|token|key|community")

@@ -10,8 +10,8 @@ import json
 import pathlib
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import parse_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.kept_passphrases import list_old_passphrases
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_history import parse_history
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.kept_passphrases import list_old_passphrases
 
 Fields = t.Mapping[str, t.Any]
 

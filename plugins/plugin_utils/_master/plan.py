@@ -9,7 +9,8 @@
 import dataclasses
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.advice import advise
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import BackupSettings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.advice import advise
 
 Fields = t.Mapping[str, t.Any]
 # A master that is not part of the run counts as active for this long after its last confirmation in the database.
@@ -37,35 +38,6 @@ class MasterRun:
     predicted_snapshots: bool | None = None
     check_mode: bool = False
     backup_files: t.Sequence[str] = ()
-
-
-@dataclasses.dataclass(frozen=True)
-class BackupSettings:
-    """How backups are protected, and what the control node has for it."""
-
-    passphrase_file: str
-    has_passphrase: bool = False
-    may_replace_passphrase: bool = False
-    own_recipients: t.Sequence[str] = ()
-    uses_shares: bool = False
-    shares_recipient: str | None = None
-
-    @property
-    def warnings(self) -> list[str]:
-        if self.may_replace_passphrase and self.recipients:
-            return ["sso_backup_new_passphrase has no effect, because the backups have recipients or shares. change_passphrase.yml has none either"]
-        if self.may_replace_passphrase and self.has_passphrase:
-            return [f"sso_backup_new_passphrase has no effect, because {self.passphrase_file} exists. To change the passphrase, run change_passphrase.yml"]
-        return []
-
-    @property
-    def needs_shares(self) -> bool:
-        return self.uses_shares and self.shares_recipient is None
-
-    @property
-    def recipients(self) -> list[str]:
-        """Empty if backups have a passphrase."""
-        return [self.shares_recipient or "shares that are not made yet"] if self.uses_shares else sorted(set(self.own_recipients))
 
 
 @dataclasses.dataclass(frozen=True)

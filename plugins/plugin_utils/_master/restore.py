@@ -13,11 +13,11 @@ import pathlib
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._backup_files import read_description
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backup_history import read_folder_sources
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.backups import find_shares_recipient, list_backups
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.openers import choose_openers, describe_openers
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.new_environment import RESTORE
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import read_description
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.new_environment import RESTORE
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_history import read_folder_sources
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups import find_shares_recipient, list_backups
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import choose_openers, describe_openers
 
 Fields = t.Mapping[str, t.Any]
 # The recorded place of each backup that a playbook has made contains this text.

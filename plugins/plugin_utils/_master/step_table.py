@@ -8,7 +8,7 @@
 
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import ServerInfo, server_states
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import ServerInfo, server_states
 
 Step = tuple[str, str]  # what was done, and its result
 

@@ -9,8 +9,8 @@
 import dataclasses
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import Groups, ServerInfos, environment_summary
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import list_programs
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import Groups, ServerInfos, environment_summary
 
 # For each step, the steps from which it can be reached. The step "" means that there is no rollover.
 PREVIOUS_CA_ROLLOVER_STEPS = {"trust": ("", "issue"), "issue": ("trust",), "drop": ("issue",), "undone": ("trust",)}

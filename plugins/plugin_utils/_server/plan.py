@@ -16,7 +16,7 @@ import hashlib
 import re
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.rights import can_sign
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.signers import can_sign
 
 HostState = t.Mapping[str, t.Any]  # the result of the module host_state
 Wanted = t.Mapping[str, str]  # a file or a directory, with its `dest`, `mode`, `owner` and `group`

@@ -13,10 +13,10 @@ another master.
 import dataclasses
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.advice import advise, list_attached
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.failover import master_is_active
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.rights import can_sign
-from ansible_collections.holdfast.sso.plugins.plugin_utils._preflight.servers import STANDBY_TOPOLOGY, ServerInfo, ServerInfos
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.failover import master_is_active
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.advice import advise, list_attached
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import STANDBY_TOPOLOGY, ServerInfo, ServerInfos
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.signers import can_sign
 
 
 @dataclasses.dataclass(frozen=True)

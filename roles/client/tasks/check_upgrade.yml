@@ -5,7 +5,7 @@
     act: check_upgrade
     deliveries: "{{ omit if lookup('ansible.builtin.vars', 'sso_deliveries', default='') in [none, ''] else sso_deliveries | holdfast.sso.as_list }}"
   # ssh may still have a connection to a host that has lost its power
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
   ignore_errors: true  # the time limit above would otherwise fail the host
   register: __sso_client_upgrade
   vars:

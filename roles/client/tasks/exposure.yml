@@ -21,7 +21,7 @@
     expand_argument_vars: false
   # ssh may still have a connection to a host that has lost its power. Other hosts get an hour, because a log can be large.
   timeout: >-
-    {{ '_login.task_timeout' | holdfast.sso._decide(
+    {{ '_ansible.login.task_timeout' | holdfast.sso._decide(
          host=inventory_hostname, hostvars=hostvars, at_least=0 if __sso_info.timedout is defined else 3600) }}
   register: __sso_client_log
   check_mode: false

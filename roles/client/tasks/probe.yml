@@ -7,6 +7,6 @@
     distribution: "{{ sso_distribution | default('') }}"
     may_be_down: true
   # ssh may still have a connection to a host that has lost its power
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   ignore_errors: true  # the time limit above would otherwise fail the host
   register: __sso_client_probe

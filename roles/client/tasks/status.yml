@@ -4,7 +4,7 @@
     act: read
     connection_error: "{{ _sso_connection_error | default('') }}"
   # ssh may still have a connection to a host that has lost its power
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
   ignore_errors: true  # the report names such a host
   register: __sso_client_deliveries
   vars:

@@ -1,5 +1,5 @@
 ---
-# plugins/module_utils/_deliveries.py has the same paths.
+# plugins/module_utils/_deliveries/request.py has the same paths.
 _sso_client_config: /etc/ssoctl/client.toml
 _sso_client_plan_file: /etc/ssoctl/deliveries.json
 _sso_client_state: /var/lib/ssoctl

@@ -5,7 +5,7 @@
   ansible.builtin.command:
     argv: [timeout, "60", "/usr/sbin/{{ hostvars[item].sso_fence_agent }}"]
     stdin: >-
-      {{ '_preflight.fencing.fence_status_input' | holdfast.sso._decide(parameters=hostvars[item].sso_fence_parameters | holdfast.sso.as_dict, member=item) }}
+      {{ '_cluster.fencing.fence_status_input' | holdfast.sso._decide(parameters=hostvars[item].sso_fence_parameters | holdfast.sso.as_dict, member=item) }}
   loop: "{{ _sso_members | difference([inventory_hostname]) | sort }}"
   register: __sso_devices
   check_mode: false

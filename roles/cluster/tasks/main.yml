@@ -1,6 +1,6 @@
 ---
 # Corosync, Pacemaker and fencing. The roles cluster_master and database_cluster add the resources, and refuse what cannot work for these.
-# Before this role, site.yml refuses groups that do not fit sso_topology (plugins/plugin_utils/_preflight/environment.py).
+# Before this role, site.yml refuses groups that do not fit sso_topology (plugins/plugin_utils/_checks/environment.py).
 # The names below say what this role refuses, and plugins/plugin_utils/_cluster/refusals.py has the details.
 - name: Refuse a play whose hosts do not run together
   holdfast.sso._require_lockstep:

@@ -12,7 +12,7 @@ _sso_corosync_fingerprint: sha256sum {{ _sso_corosync_config }}
 _sso_qdevice_database: /etc/corosync/qdevice/net/nssdb
 _sso_cluster_packages: >-
   {{ _sso_os.cluster_packages + (['corosync-qdevice'] if _sso_has_quorum_device else [])
-     + sso_fence_packages | default('_preflight.fencing.fence_packages' | holdfast.sso._decide(
+     + sso_fence_packages | default('_cluster.fencing.fence_packages' | holdfast.sso._decide(
           agents=_sso_fence_agents, bundles=_sso_os.fence_bundles)) | holdfast.sso.as_list }}
 
 _sso_token_retransmits: 10

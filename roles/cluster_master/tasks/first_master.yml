@@ -25,7 +25,7 @@
       run_once: true
       delegate_to: "{{ _sso_survivors[0] }}"
       register: __sso_first_master
-      until: "'_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_first_master.environment | default(none))"
+      until: "'_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_first_master.environment | default(none))"
       retries: "{{ sso_cluster_promotion_timeout | int // 2 }}"
       delay: 1
       failed_when: false  # the survivor may first need its new settings. The role's main tasks report a missing master

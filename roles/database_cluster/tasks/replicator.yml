@@ -6,7 +6,7 @@
   environment:
     PGOPTIONS: "-c synchronous_commit={{ _sso_database_commit | default('on') }} {{ _sso_warning_options }}"
   # a write waits for the standbys
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
   register: __sso_replicator
   failed_when: __sso_replicator is failed or _sso_cancelled_wait in __sso_replicator.stderr
   check_mode: false

@@ -12,7 +12,7 @@
 - name: Decide which standby would be promoted, and until when the master may come back by itself
   ansible.builtin.set_fact:
     _sso_event_answer: >-
-      {{ '_preflight.failover.failover_plan' | holdfast.sso._decide(
+      {{ '_checks.failover.failover_plan' | holdfast.sso._decide(
            look=(_sso_status if _sso_status.environment | default(none) else {}),
            groups=groups, topology=sso_topology, mode=sso_event_mode, environment=sso_environment | string, hostvars=hostvars,
            told=sso_event_environment | default(sso_environment, true) | string,
@@ -34,7 +34,7 @@
   run_once: true
   register: __sso_event_look
   until: >-
-    '_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment | default(none))
+    '_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment | default(none))
          or now().timestamp() >= _sso_event_deadline | float
   retries: "{{ [sso_event_grace | int, 1] | max }}"
   delay: 1
@@ -52,10 +52,10 @@
   holdfast.sso._report:
     msg: "{{ __sso_event_look.environment.master }} acts as the master, epoch {{ __sso_event_look.environment.epoch }}: nothing is done"
   run_once: true
-  when: "'_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment)"
+  when: "'_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment)"
 
 - name: Promote the standby, or ask a person to confirm it
-  when: not '_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment)
+  when: not '_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_event_look.environment)
   block:
     - name: Record which standby to promote, from which epoch, and when the master was lost
       ansible.builtin.set_fact:

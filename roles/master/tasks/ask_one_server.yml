@@ -18,7 +18,7 @@
         __sso_status.environment.epoch | default(-1) >= __sso_status.server.epoch
         or (_sso_asked_before >= [2, ansible_play_hosts_all | length - 1] | min and not _sso_must_reach_database | default(false))
   run_once: true
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars) }}"
   failed_when: false  # the next tasks report it
   register: __sso_status
   vars:

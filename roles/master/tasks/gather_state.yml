@@ -6,7 +6,7 @@
   become: true
   ignore_unreachable: true
   ignore_errors: true  # the table names servers that do not answer, and later tasks leave them out
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   register: __sso_info
   vars:
     _sso_host_is: "{{ _sso_asked_server_is | default('wanted') }}"

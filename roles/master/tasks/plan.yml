@@ -7,7 +7,7 @@
     is_cluster: "{{ _sso_is_cluster }}"
     must_be_master: "{{ _sso_must_be_master | default(false) }}"
     silent: "{{ dict(_sso_silent | map(attribute='key') | zip(_sso_silent | map(attribute='value.msg', default=''))) }}"
-    attached: "{{ '_master.advice.list_attached' | holdfast.sso._decide(infos=_sso_infos) }}"
+    attached: "{{ '_model.advice.list_attached' | holdfast.sso._decide(infos=_sso_infos) }}"
     backup_files: "{{ _sso_server_states | map(attribute='value.environment.backup_file', default='') | select | list }}"
     configured: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('_sso_installed_in', 'defined') | map(attribute='inventory_hostname') | list }}"
     predicted_snapshots: "{{ _sso_predicted_snapshots }}"

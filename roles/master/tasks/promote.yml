@@ -35,7 +35,7 @@
         state: active
         # If two promotions start at the same time, only one succeeds.
         expected_epoch: >-
-          {{ '_master.promotion_steps.expected_epoch' | holdfast.sso._decide(
+          {{ '_promotion.steps.expected_epoch' | holdfast.sso._decide(
                planned=_sso_promotion.epoch, step_down=__sso_step_down, info=__sso_after_step_down) }}
       register: __sso_activation
       failed_when: false  # the next task reports it, with the present master

@@ -18,7 +18,7 @@
         errors: "{{ _sso_final_report.errors }}"
       vars:
         _sso_final_report: >-
-          {{ '_final_report.make_report' | holdfast.sso._decide(
+          {{ '_reports.final.make_report' | holdfast.sso._decide(
                groups=groups, hosts=ansible_play_hosts_all, remaining=ansible_play_hosts, hostvars=hostvars,
                is_site=_sso_reports_site | default(false), is_strict=_sso_is_strict) }}
       run_once: true

@@ -74,7 +74,7 @@
     - name: Check that the servers have the current secret
       holdfast.sso.master_secret_distribution:
         servers: >-
-          {{ ('_preflight.servers.environment_summary' | holdfast.sso._decide(
+          {{ ('_model.servers.environment_summary' | holdfast.sso._decide(
                infos=_sso_infos)).answering | difference(_sso_rotation_leaves_out) | sort }}
         timeout: "{{ sso_distribution_timeout }}"
         caller: "{{ _sso_master_operator }}"
@@ -90,7 +90,7 @@
   become: true
   delegate_to: "{{ _sso_current_master }}"
   run_once: true
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_current_master, hostvars=hostvars) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=_sso_current_master, hostvars=hostvars) }}"
   register: __sso_selftest
   failed_when: false  # the report says how many servers have passed
   when: not ansible_check_mode

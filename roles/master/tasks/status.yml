@@ -11,7 +11,7 @@
   loop_control:
     break_when: __sso_cluster_status.member.resources is defined and __sso_cluster_status.member.is_quorate and __sso_cluster_status.member.has_resources
   run_once: true
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
   failed_when: false  # the next task reports it
   register: __sso_cluster_status
   vars:

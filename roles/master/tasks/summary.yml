@@ -20,7 +20,7 @@
 - name: Record the summary for the report
   ansible.builtin.set_fact:
     _sso_site_summary: >-
-      {{ '_summary.summarize_site' | holdfast.sso._decide(
+      {{ '_reports.summary.summarize_site' | holdfast.sso._decide(
            reports=dict(_sso_hosts | zip(_sso_hosts | map('extract', hostvars, '__sso_host_summary') | map('default', {}))),
            environment=sso_environment | string, backup_dir=_sso_backup_dir, passphrase_file=_sso_backup_passphrase_file,
            pki_dir=sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path,

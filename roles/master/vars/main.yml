@@ -21,10 +21,10 @@ _sso_makes_snapshot_key: false
 # A promotion. The candidate is the server that is to become the master.
 _sso_candidate: "{{ sso_new_master | default('', true) }}"
 _sso_candidate_operator: "{{ (hostvars[_sso_candidate] | default({})).sso_operator | default(sso_operator) }}"
-_sso_candidate_timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_candidate or inventory_hostname, hostvars=hostvars) }}"
+_sso_candidate_timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=_sso_candidate or inventory_hostname, hostvars=hostvars) }}"
 # The argument of tasks/promote/ask_and_refuse.yml: whether no promotion follows in this run.
 _sso_only_checks_promotion: false
-# What the plan and the refusal both depend on. PromotionPreflight in plugin_utils/_preflight/promotion.py describes it.
+# What the plan and the refusal both depend on. PromotionPreflight in plugin_utils/_promotion/checks.py describes it.
 _sso_promotion_request:
   host: "{{ _sso_candidate }}"
   info: "{{ __sso_candidate_info }}"
@@ -35,7 +35,7 @@ _sso_promotion_request:
   expected_epoch: "{{ sso_expected_epoch | int if sso_expected_epoch is defined and sso_expected_epoch is not none else none }}"
   is_left_out: "{{ _sso_candidate not in ansible_play_hosts_all }}"
 _sso_present_plan: >-
-  {{ '_master.promotion_plan.plan_promotion' | holdfast.sso._decide(
+  {{ '_promotion.plan.plan_promotion' | holdfast.sso._decide(
        request=_sso_promotion_request, hostvars=hostvars, check_mode=ansible_check_mode, only_checks=_sso_only_checks_promotion) }}
 
 # Short names for what the inventory says.
@@ -58,7 +58,7 @@ _sso_snapshot_key_takers: "{{ __sso_master_plan.standbys }}"
 _sso_history: "{{ __sso_master_plan.history }}"
 _sso_history_takers: "{{ __sso_master_plan.history_takers }}"
 _sso_history_with_new_backups: >-
-  {{ '_master.backup_history.add_new_backups' | holdfast.sso._decide(
+  {{ '_folder.backup_history.add_new_backups' | holdfast.sso._decide(
        content=__sso_master_plan.history, directory=_sso_backup_dir, is_new_period=__sso_master_plan.is_new_period) }}
 _sso_has_copies: "{{ __sso_master_plan.needs_snapshot_key_copies or _sso_backup_copies | length > 0 }}"
 _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is defined else __sso_master_plan.recipients }}"
@@ -69,7 +69,7 @@ _sso_answers: "{{ __sso_status.results | selectattr('server', 'defined') }}"
 _sso_status: "{{ (_sso_answers | selectattr('environment') | sort(attribute='environment.epoch', reverse=true) + _sso_answers) | first | default({}) }}"
 # After a removal, the rotation must not wait for a server that is off, because the removed one has the current secret.
 _sso_rotation_leaves_out: >-
-  {{ '_preflight.servers.left_out_of_rotation' | holdfast.sso._decide(
+  {{ '_model.servers.left_out_of_rotation' | holdfast.sso._decide(
        infos=_sso_infos, named=sso_rotate_without | holdfast.sso.as_list, follows_removal=_sso_follows_removal | default(false)) }}
 # The next secret of a rotation. Empty in check mode, which makes no secret.
 _sso_next_key_id: "{{ (__sso_prepared.secret | default({})).next_key_id | default('', true) }}"

@@ -34,7 +34,7 @@
 - name: Write the list of servers
   ansible.builtin.copy:
     content: |
-      {{ '_monitoring.list_targets' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars, environment=sso_environment | string)
+      {{ '_monitoring.settings.list_targets' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars, environment=sso_environment | string)
          | to_nice_json }}
     dest: "{{ sso_monitoring_directory }}/servers.json"
     owner: root

@@ -34,13 +34,13 @@
   delegate_facts: true
   ignore_unreachable: true
   ignore_errors: true  # the next task reports this, with an explanation
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
   register: __sso_monitoring_addresses
 
 - name: Refuse monitoring that cannot work, and list every reason
   holdfast.sso.refuse:
     reasons: >-
-      {{ '_monitoring.find_errors' | holdfast.sso._decide(
+      {{ '_monitoring.settings.find_errors' | holdfast.sso._decide(
            name=inventory_hostname, directory=sso_monitoring_directory,
            configured_by_others=__sso_configured_by_others.stdout_lines if sso_monitoring_install | bool else [],
            missing_user='' if sso_monitoring_install | bool or __sso_monitoring_user.rc == 0 else _sso_monitoring_user,
@@ -68,9 +68,9 @@
     - name: Test the new addresses of servers and listeners
       holdfast.sso._address_proof:
         changes: >-
-          {{ '_monitoring.list_address_changes' | holdfast.sso._decide(
+          {{ '_monitoring.settings.list_address_changes' | holdfast.sso._decide(
                present=__sso_monitoring_list.content | default('') | b64decode, servers=groups['sso_servers'], hostvars=hostvars)
-             + '_monitoring.list_listener_changes' | holdfast.sso._decide(
+             + '_monitoring.settings.list_listener_changes' | holdfast.sso._decide(
                  present=__sso_monitoring_listeners.stdout | default(''), listeners=groups['sso_event_listener'] | default([]), hostvars=hostvars) }}
       register: __sso_monitoring_proof
 

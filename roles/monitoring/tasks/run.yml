@@ -98,7 +98,7 @@
     use_proxy: false
   vars: &unreached
     _sso_unwatched: >-
-      {{ '_monitoring.list_unreached' | holdfast.sso._decide(servers=groups['sso_servers'], targets=__sso_targets.json.data.activeTargets) }}
+      {{ '_monitoring.settings.list_unreached' | holdfast.sso._decide(servers=groups['sso_servers'], targets=__sso_targets.json.data.activeTargets) }}
   register: __sso_targets
   until: __sso_targets.json is defined and _sso_unwatched | length == 0
   # Wait for two scrapes, and 30 s more for a server that is restarting.

@@ -19,5 +19,5 @@
     - name: Note why they have failed
       ansible.builtin.set_fact:
         _sso_password_errors: >-
-          {{ _sso_password_errors | combine({_sso_password_attempt.name: '_password.describe_failure' | holdfast.sso._decide(
+          {{ _sso_password_errors | combine({_sso_password_attempt.name: '_store.password.describe_failure' | holdfast.sso._decide(
                task=ansible_failed_task.name or ansible_failed_task.action, result=ansible_failed_result, hidden=__sso_password_values.hidden)}) }}

@@ -65,7 +65,7 @@
 - name: Stop, and keep the pending value
   holdfast.sso.refuse:
     heading: "the change of {{ sso_entry }} is not complete"
-    reasons: "{{ '_password.failure_reasons' | holdfast.sso._decide(entry=sso_entry, errors=_sso_password_errors, discard=_sso_password_discards) }}"
+    reasons: "{{ '_store.password.failure_reasons' | holdfast.sso._decide(entry=sso_entry, errors=_sso_password_errors, discard=_sso_password_discards) }}"
   when: not _sso_password_logs_in and (_sso_password_errors.old is truthy or not _sso_password_discards)
 
 - name: Make the pending value current, or discard it

@@ -31,10 +31,10 @@
   holdfast.sso.refuse:
     heading: "this run has not changed the target, because a host could not take the new value of {{ sso_entry }}. It stays pending"
     reasons: >-
-      {{ _sso_password_verdict.errors + '_password.stopped_service_errors' | holdfast.sso._decide(
+      {{ _sso_password_verdict.errors + '_store.password.stopped_service_errors' | holdfast.sso._decide(
            results=__sso_password_before.results | default([]), entry=sso_entry, accepted=_sso_password_unchecked) }}
     warnings: >-
-      {{ _sso_password_verdict.warnings + '_password.list_stuck_deliveries' | holdfast.sso._decide(
+      {{ _sso_password_verdict.warnings + '_store.password.list_stuck_deliveries' | holdfast.sso._decide(
            results=__sso_password_before.results | default([]), entry=sso_entry, version=_sso_password_plan.version) }}
   vars:
-    _sso_password_verdict: "{{ '_password.judge_fit' | holdfast.sso._decide(results=__sso_password_fit.results, entry=sso_entry) }}"
+    _sso_password_verdict: "{{ '_store.password.judge_fit' | holdfast.sso._decide(results=__sso_password_fit.results, entry=sso_entry) }}"

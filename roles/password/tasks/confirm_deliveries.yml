@@ -14,7 +14,7 @@
   register: __sso_password_delivered
   until: >-
     now().timestamp() > _sso_password_deadline
-    or '_password.has_delivered' | holdfast.sso._decide(result=__sso_password_delivered, entry=sso_entry, version=__sso_password_step.version)
+    or '_store.password.has_delivered' | holdfast.sso._decide(result=__sso_password_delivered, entry=sso_entry, version=__sso_password_step.version)
   retries: "{{ _sso_password_delivery_seconds }}"
   delay: 3
   changed_when: false
@@ -29,4 +29,4 @@
     warnings: "{{ _sso_password_verdict.warnings }}"
   vars:
     _sso_password_verdict: >-
-      {{ '_password.judge_deliveries' | holdfast.sso._decide(results=__sso_password_delivered.results, entry=sso_entry, version=__sso_password_step.version) }}
+      {{ '_store.password.judge_deliveries' | holdfast.sso._decide(results=__sso_password_delivered.results, entry=sso_entry, version=__sso_password_step.version) }}

@@ -3,7 +3,7 @@
   holdfast.sso.refuse:
     heading: refused, and nothing was changed
     reasons: >-
-      {{ '_password.variable_errors' | holdfast.sso._decide(entry=sso_entry | string, files=_sso_password_files, accounts=_sso_password_accounts,
+      {{ '_store.password.variable_errors' | holdfast.sso._decide(entry=sso_entry | string, files=_sso_password_files, accounts=_sso_password_accounts,
            generate=sso_generate | holdfast.sso.as_list, servers=groups['sso_servers'] | default([])) }}
 
 - name: Forget an earlier change
@@ -23,7 +23,7 @@
   ansible.builtin.set_fact:
     _sso_password_plan: "{{ __sso_password_step }}"
     _sso_password_readers: >-
-      {{ '_password.find_readers' | holdfast.sso._decide(groups=groups, readers=__sso_password_step.readers, pki_dir=_sso_found.pki,
+      {{ '_store.password.find_readers' | holdfast.sso._decide(groups=groups, readers=__sso_password_step.readers, pki_dir=_sso_found.pki,
            program_dir=hostvars[groups['sso_servers'][0]].sso_program_dir | default(_sso_found.control ~ '/programs') | holdfast.sso.full_path) }}
   vars:
     _sso_found: >-
@@ -37,7 +37,7 @@
     warnings: "{{ _sso_password_verdict.warnings }}"
   vars:
     _sso_password_verdict: >-
-      {{ '_password.judge_readers' | holdfast.sso._decide(
+      {{ '_store.password.judge_readers' | holdfast.sso._decide(
            readers=_sso_password_readers, has_accounts=_sso_password_accounts is truthy, accepted=_sso_password_unchecked, units=_sso_password_plan.units,
            is_pending=_sso_password_plan.is_pending) }}
   when: not _sso_password_discards

@@ -10,7 +10,7 @@
     loop_var: _sso_password_host
   register: __sso_password_deliveries
   until: >-
-    '_password.delivery_problem' | holdfast.sso._decide(result=__sso_password_deliveries, entry=sso_entry, version=_sso_password_plan.version) is falsy
+    '_store.password.delivery_problem' | holdfast.sso._decide(result=__sso_password_deliveries, entry=sso_entry, version=_sso_password_plan.version) is falsy
   retries: 30
   delay: 2
   changed_when: false
@@ -22,6 +22,6 @@
   holdfast.sso.refuse:
     heading: refused, and nothing was changed
     reasons: >-
-      {{ '_password.delivery_errors' | holdfast.sso._decide(
+      {{ '_store.password.delivery_errors' | holdfast.sso._decide(
            results=__sso_password_deliveries.results | default([]), entry=sso_entry, version=_sso_password_plan.version,
            accepted=_sso_password_unchecked + _sso_password_readers.programs) }}

@@ -13,7 +13,7 @@
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
   # a busy control node is slow to ask many hosts
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
   register: __sso_found
   failed_when: false  # if this control node has the CA, missing rights on a host are no reason to stop
   vars:

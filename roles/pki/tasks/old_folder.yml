@@ -13,7 +13,7 @@
       delegate_to: "{{ item }}"
       ignore_unreachable: true
       ignore_errors: true  # otherwise a dead host would end the play
-      timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars) }}"
+      timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars) }}"
       register: __sso_sampled
       failed_when: false  # a host that cannot be read does not count
 

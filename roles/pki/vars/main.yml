@@ -32,7 +32,7 @@ _sso_crl_of_folder: >-
   {{ lookup('ansible.builtin.file', *(_sso_ca_trusted | map('regex_replace', '^', _sso_pki_dir ~ '/') | map('regex_replace', '$', '.crl')), wantlist=true)
      | map('trim') | join(_sso_newline) ~ _sso_newline if _sso_crl is file and sso_certificate_source == 'environment_ca' else '' }}
 _sso_crl_content: >-
-  {{ _sso_newer_crl if _sso_is_ca_old else '_pki.ca_history.choose_crl' | holdfast.sso._decide(own=_sso_crl_of_folder, newer=_sso_newer_crl) }}
+  {{ _sso_newer_crl if _sso_is_ca_old else '_folder.ca_history.choose_crl' | holdfast.sso._decide(own=_sso_crl_of_folder, newer=_sso_newer_crl) }}
 # During an incident, the hosts may have a newer CA or a longer list than this control node.
 _sso_is_ca_old: "{{ __sso_control_node.newer_cas | default(none) is not none }}"
 _sso_newer_crl: "{{ __sso_control_node.newer_crl | default('') }}"
@@ -82,7 +82,7 @@ _sso_tls_directories: >-
         if _sso_trusting_host in groups['sso_monitoring'] | default([]) else []) }}
 _sso_files_to_compare: >-
   {{ _sso_tls_directories | product(['ca.pem', 'server.pem', 'ca-history.json', 'revoked.crl']) | map('join', '/') | list
-     + '_master.backup_history.host_paths' | holdfast.sso._decide(
+     + '_folder.backup_history.host_paths' | holdfast.sso._decide(
          backup_file=sso_backup_host_dir | default('/var/backups/ssod') ~ '/' ~ sso_environment | string | replace('/', '-') ~ '.age') }}
 _sso_backup_directory: "{{ sso_backup_dir | default(sso_control_dir ~ '/backup') | holdfast.sso.full_path }}"
 # The file with the passphrase of backups. Empty if backups need none.

@@ -64,7 +64,7 @@
 - name: Decide what the report says
   ansible.builtin.set_fact:
     _sso_report: >-
-      {{ '_drill.build_report' | holdfast.sso._decide(
+      {{ '_recovery.drill.build_report' | holdfast.sso._decide(
            date=_sso_drilled_at, environment=sso_environment, host=inventory_hostname, dump=_sso_dump_test, snapshot=_sso_snapshot_test,
            last_recovery=lookup('ansible.builtin.file', _sso_recoveries | last) | from_json if _sso_recoveries else {}) }}
   vars:

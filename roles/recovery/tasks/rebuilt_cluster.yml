@@ -6,7 +6,7 @@
   delegate_to: "{{ groups['sso_cluster'][0] }}"
   run_once: true
   register: __sso_mastered
-  until: "'_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_mastered.environment | default(none))"
+  until: "'_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_mastered.environment | default(none))"
   retries: 90
   delay: 1
 

@@ -73,7 +73,7 @@
       holdfast.sso.refuse:
         heading: the recovery was refused. Take the CA of this folder off the new hosts (docs/operations/removal.md)
         reasons: >-
-          {{ '_control_node.environment_id.recovery_folder_errors' | holdfast.sso._decide(
+          {{ '_folder.environment_id.recovery_folder_errors' | holdfast.sso._decide(
                backup_dir=_sso_backup_dir, environment_id=(__sso_recovery_proof.stdout | from_json).environment_id) }}
 
     - name: Refuse rows without signatures, unless they are to be adopted

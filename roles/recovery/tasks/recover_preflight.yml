@@ -51,7 +51,7 @@
   holdfast.sso.refuse:
     heading: the recovery was refused, and nothing was changed
     reasons: >-
-      {{ '_preflight.recovery.recovery_errors' | holdfast.sso._decide(
+      {{ '_recovery.checks.recovery_errors' | holdfast.sso._decide(
            dump=_sso_recover_dump,
            kind=__sso_dump_kind.stdout | default(''), sha256=_sso_recover_sha256,
            secret=_sso_recover_secret, opener_fault=_sso_opener.error,

@@ -14,7 +14,7 @@
 - name: Plan the restore
   ansible.builtin.set_fact:
     _sso_restore: >-
-      {{ '_restore.plan.plan_restore' | holdfast.sso._decide(
+      {{ '_recovery.restore_plan.plan_restore' | holdfast.sso._decide(
            states=dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info'))),
            groups=groups, now=now().timestamp(), topology=sso_topology, engine=sso_database_engine, snapshot=sso_snapshot,
            dump=_sso_restore_dump, replace=sso_replace_database | bool, newer_rows=sso_newer_rows) }}

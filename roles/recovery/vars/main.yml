@@ -18,7 +18,7 @@ _sso_proof_unit: holdfast-proof
 _sso_secret_protection: "{{ 'recipients' if sso_backup_identity_file | default('', true) or sso_backup_share_files else 'passphrase' }}"
 # What opens the backup: a passphrase, shares, or an age identity. The tasks may set another protection first.
 _sso_opener: >-
-  {{ '_master.openers.choose_openers' | holdfast.sso._decide(
+  {{ '_folder.openers.choose_openers' | holdfast.sso._decide(
        protection=_sso_secret_protection, passphrase_file=sso_backup_passphrase_file, share_files=sso_backup_share_files | holdfast.sso.as_list,
        identity_file=sso_backup_identity_file | default('', true)) }}
 # The names of its files on the host.
@@ -26,7 +26,7 @@ _sso_openers: "{{ ['opener-'] | product(range(_sso_opener.files | length)) | map
 
 # The backups of the master secret on the control node, newest last.
 _sso_secret_backups: >-
-  {{ '_preflight.recovery.secret_backups' | holdfast.sso._decide(paths=_sso_abouts, contents=query('ansible.builtin.file', *_sso_abouts)) }}
+  {{ '_recovery.checks.secret_backups' | holdfast.sso._decide(paths=_sso_abouts, contents=query('ansible.builtin.file', *_sso_abouts)) }}
 # fileglob warns about a directory that does not exist.
 _sso_abouts: "{{ query('ansible.builtin.fileglob', _sso_backup_dir ~ '/*.age.about.json') if _sso_backup_dir is directory else [] }}"
 
@@ -84,7 +84,7 @@ _sso_drilled_files: "{{ 'its newest files' if sso_snapshot in ['', 'none'] else 
 # Variables of the recovery. First, every new host stores the SHA-256 of the dump, which shows which recovery the host belongs to.
 # A recovery from a snapshot first unpacks it to the control node. A place soon has newer snapshots, so a later run finds the files by its argument.
 _sso_recover_snapshot: "{{ sso_recover_snapshot | default('', true) }}"
-_sso_unpacked_dir: "{{ _sso_recoveries_dir }}/{{ '_preflight.snapshot_source.snapshot_recovery_id' | holdfast.sso._decide(source=_sso_recover_snapshot) }}"
+_sso_unpacked_dir: "{{ _sso_recoveries_dir }}/{{ '_recovery.snapshot_source.snapshot_recovery_id' | holdfast.sso._decide(source=_sso_recover_snapshot) }}"
 _sso_recover_dump: "{{ _sso_unpacked_dir ~ '/database.sqlite' if _sso_recover_snapshot else sso_recover_dump | default('', true) | holdfast.sso.full_path }}"
 _sso_recover_secret: "{{ _sso_unpacked_dir ~ '/secret.age' if _sso_recover_snapshot else sso_recover_secret | default('', true) | holdfast.sso.full_path }}"
 _sso_recover_sha256: "{{ (__sso_recovered_dump.stat | default({})).checksum | default('') }}"
@@ -97,7 +97,7 @@ _sso_holding: >-
   {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, ['__sso_holds', 'stdout_lines']) | map('default', []))) }}
 
 # Variables of the restore of the database. A proof checks its dump against the ledgers, if the run has read some.
-_sso_ledgers: "{{ '_restore.plan.join_ledgers' | holdfast.sso._decide(slurped=__sso_ledgers.results) if __sso_ledgers.results is defined else '' }}"
+_sso_ledgers: "{{ '_recovery.restore_plan.join_ledgers' | holdfast.sso._decide(slurped=__sso_ledgers.results) if __sso_ledgers.results is defined else '' }}"
 _sso_restore_dir: "{{ _sso_recoveries_dir }}/restoring"
 _sso_restore_staging: /var/cache/holdfast-restore
 _sso_restore_note: /etc/ssod/restore.json

@@ -13,8 +13,8 @@
   holdfast.sso.refuse:
     heading: the addition was refused, and nothing was changed
     reasons: >-
-      {{ '_preflight.servers.addition_errors' | holdfast.sso._decide(host=sso_new_server | default('', true), groups=groups, looks=_sso_infos)
-         + '_preflight.environment.environment_errors' | holdfast.sso._decide(groups=groups, sources=ansible_inventory_sources | default([], true)) }}
+      {{ '_model.servers.addition_errors' | holdfast.sso._decide(host=sso_new_server | default('', true), groups=groups, looks=_sso_infos)
+         + '_checks.environment.environment_errors' | holdfast.sso._decide(groups=groups, sources=ansible_inventory_sources | default([], true)) }}
   run_once: true
 
 - name: Check the distributions and the ports

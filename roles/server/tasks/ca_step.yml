@@ -33,7 +33,7 @@
            source=sso_certificate_source, engine=sso_database_engine,
            database_trusts=sso_ca_database_trusts | default(false) | bool, programs_trust=sso_ca_programs_trust | default(false) | bool,
            pki_dir=_sso_pki_dir, program_dir=sso_program_dir | default(sso_control_dir ~ '/programs') | holdfast.sso.full_path)
-         + '_preflight.environment.environment_errors' | holdfast.sso._decide(groups=groups, sources=ansible_inventory_sources | default([], true)) }}
+         + '_checks.environment.environment_errors' | holdfast.sso._decide(groups=groups, sources=ansible_inventory_sources | default([], true)) }}
   vars:
     # What the certificate of each server must have before the step.
     _sso_required_issuer: "{{ {'issuer': _sso_ca_hash[_sso_ca_issuer]} if sso_ca_to in ['drop', 'undone'] else {} }}"

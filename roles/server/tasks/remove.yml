@@ -17,11 +17,11 @@
   holdfast.sso.refuse:
     heading: the removal was refused, and nothing was changed
     reasons: >-
-      {{ '_preflight.servers.removal_errors' | holdfast.sso._decide(
+      {{ '_model.servers.removal_errors' | holdfast.sso._decide(
            host=sso_removed_server | default('', true),
            groups=groups, looks=_sso_infos, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool,
            leaving=_sso_leaving | default(none))
-         + '_preflight.environment.environment_errors' | holdfast.sso._decide(groups=groups, sources=ansible_inventory_sources | default([], true)) }}
+         + '_checks.environment.environment_errors' | holdfast.sso._decide(groups=groups, sources=ansible_inventory_sources | default([], true)) }}
   run_once: true
 
 - name: Take the server out of the cluster

@@ -141,7 +141,7 @@ _sso_restores_database: false  # restore_database.yml has not filled the databas
 _sso_awaits_restore: false     # recover.yml enrols the servers later, when it has restored the master secret
 _sso_refusal_heading: refused  # only a playbook knows whether nothing was changed before a check
 _sso_is_added: "{{ sso_new_server | default('', true) != '' }}"
-_sso_possible_signers: "{{ '_preflight.rights.possible_signers' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars) }}"
+_sso_possible_signers: "{{ '_model.signers.possible_signers' | holdfast.sso._decide(servers=groups['sso_servers'], hostvars=hostvars) }}"
 
 # Files on the control node.
 _sso_store_file: "{{ sso_store_file | holdfast.sso.full_path }}"

@@ -11,7 +11,7 @@ import re
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils import _ssod
+from ansible_collections.holdfast.sso.plugins.module_utils._api import client as _ssod
 from ansible_collections.holdfast.sso.tests.unit.support import openapi_check
 from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import ROUTES, FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig

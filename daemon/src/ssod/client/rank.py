@@ -2,7 +2,7 @@
 
 A server sends a `rank` with each configuration. It rises with each change, and when somebody decides to go back after a restore.
 
-plugins/plugin_utils/_remote/rank.py is a link to this file. So it must import only the standard library.
+plugins/plugin_utils/_lookups/rank.py is a link to this file. So it must import only the standard library.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Decides which file a recorded backup names, and which files a new backup may overwrite.
 
-plugins/module_utils/_backups.py is a link to this file. So it must work with Python 3.9, and import only the standard library.
+plugins/module_utils/_backups/records.py links here. So this file must work with Python 3.9, and import only the standard library.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Durations and times as people write them: `90s`, `30m`, `12h`, `7d`, `2026-11-23T10:00`.
 
-plugins/plugin_utils/_durations.py is a link to this file. So it must import only the standard library.
+plugins/plugin_utils/_model/durations.py is a link to this file. So it must import only the standard library.
 """
 
 from __future__ import annotations

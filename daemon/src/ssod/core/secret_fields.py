@@ -1,6 +1,6 @@
 """Decides whether a field is masked if its declaration does not say so.
 
-plugins/module_utils/_secret_fields.py links to this file. So it must work with Python 3.9, and import only the standard library.
+plugins/module_utils/_store/secret_fields.py links here. So this must work with Python 3.9, and import only the standard library.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Names a series of snapshots. A master removes only snapshots of its own series, and each recovery begins a new one.
 
-plugins/plugin_utils/_restore/series.py is a link to this file. So it must import only the standard library.
+plugins/plugin_utils/_recovery/series.py is a link to this file. So it must import only the standard library.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Decodes text files that people have saved, whatever encoding their editor used.
 
-plugins/module_utils/_text.py is a link to this file. So it must work with Python 3.9, and import only the standard library.
+plugins/module_utils/_api/text.py is a link to this file. So it must work with Python 3.9, and import only the standard library.
 
 Error messages name the line and how to correct it. They never quote the text.
 """

@@ -9,7 +9,7 @@
   delegate_to: "{{ item }}"
   loop: "{{ (_sso_members + _sso_also_asked | default([]) | select('in', groups['all']) | list) | unique }}"
   run_once: true
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=90) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=90) }}"
   register: __sso_listed_members
 
 - name: Ask the members that are not in group sso_cluster
@@ -17,5 +17,5 @@
   delegate_to: "{{ item }}"
   loop: "{{ '_cluster.survey.find_unasked' | holdfast.sso._decide(results=__sso_listed_members.results, inventory=groups['all']) }}"
   run_once: true
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=90) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=90) }}"
   register: __sso_unlisted_members

@@ -43,7 +43,7 @@
         args:
           argv: "{{ sso_event_notify }}"
           stdin: "{{ _sso_event_text }}"
-      timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
+      timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
       changed_when: true
       when: not _sso_event_is_open and sso_event_notify | holdfast.sso.as_list | length > 0
 

@@ -52,6 +52,6 @@
       holdfast.sso.refuse:
         heading: the promotion was refused, and nothing was changed
         reasons: >-
-          {{ '_master.promotion_plan.list_refusals' | holdfast.sso._decide(
+          {{ '_promotion.plan.list_refusals' | holdfast.sso._decide(
                request=_sso_promotion_request, hostvars=hostvars, dry_run=__sso_dry_run, cluster_state=__sso_cluster_state,
                cluster_member=__sso_cluster_member, backup=_sso_chosen_backup, backup_dir=_sso_backup_dir) }}

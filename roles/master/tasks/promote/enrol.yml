@@ -24,7 +24,7 @@
       holdfast.sso.refuse:
         heading: "{{ _sso_candidate }} runs as a standby, but this run does not promote it"
         reasons: >-
-          {{ '_master.promotion_steps.enrolment_errors' | holdfast.sso._decide(host=_sso_candidate, info=__sso_verified, dry_run=__sso_second_dry_run) }}
+          {{ '_promotion.steps.enrolment_errors' | holdfast.sso._decide(host=_sso_candidate, info=__sso_verified, dry_run=__sso_second_dry_run) }}
 
     - name: Sign the enrolment as a standby's
       holdfast.sso.server:

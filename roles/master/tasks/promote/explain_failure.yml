@@ -7,7 +7,7 @@
 - name: Report that the activation has failed
   holdfast.sso.refuse:
     heading: >-
-      {{ '_master.promotion_steps.describe_failed_activation' | holdfast.sso._decide(host=_sso_candidate, plan=_sso_promotion, activation=__sso_activation) }}
+      {{ '_promotion.steps.describe_failed_activation' | holdfast.sso._decide(host=_sso_candidate, plan=_sso_promotion, activation=__sso_activation) }}
     reasons: >-
-      {{ '_master.promotion_steps.activation_errors' | holdfast.sso._decide(
+      {{ '_promotion.steps.activation_errors' | holdfast.sso._decide(
            host=_sso_candidate, plan=_sso_promotion, activation=__sso_activation, info=__sso_after_activation) }}

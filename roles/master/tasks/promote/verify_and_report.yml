@@ -3,7 +3,7 @@
   holdfast.sso.master_secret_distribution:
     # Wait for a lost master only once, in the next task.
     servers: >-
-      {{ '_master.promotion_steps.servers_to_wait_for' | holdfast.sso._decide(
+      {{ '_promotion.steps.servers_to_wait_for' | holdfast.sso._decide(
            plan=_sso_promotion, info=__sso_candidate_info, step_down=__sso_step_down) or omit }}
     timeout: "{{ sso_distribution_timeout }}"
   register: __sso_distribution
@@ -33,7 +33,7 @@
     errors: "{{ _sso_report.errors }}"
   vars:
     _sso_report: >-
-      {{ '_master.promotion_report.make_report' | holdfast.sso._decide(
+      {{ '_promotion.report.make_report' | holdfast.sso._decide(
            host=_sso_candidate, variables=hostvars[_sso_candidate], environment=sso_environment | string, servers=groups['sso_servers'],
            plan=_sso_promotion, began=_sso_promotion_began, ended=now().timestamp(), check_mode=ansible_check_mode,
            has_named_backup=sso_restore_file | default('') is truthy, backup=_sso_chosen_backup, info=__sso_candidate_info,

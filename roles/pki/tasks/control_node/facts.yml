@@ -5,7 +5,7 @@
     gather_subset: ["!all", "!min", distribution, network, platform, python, service_mgr, user]
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
   register: __sso_facts
   vars:
     _sso_host_is: "{{ 'optional' if __sso_found.unreachable is defined else 'needed' }}"

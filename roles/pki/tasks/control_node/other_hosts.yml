@@ -13,6 +13,6 @@
   run_once: true
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
   register: __sso_left_out
   failed_when: false  # if this control node has the CA, missing rights on a host are no reason to stop

@@ -32,7 +32,7 @@
 - name: Choose the snapshot
   ansible.builtin.set_fact:
     _sso_choice: >-
-      {{ '_preflight.snapshot_source.snapshot_choice' | holdfast.sso._decide(wanted=sso_snapshot, asked=__sso_asked.results | default([]),
+      {{ '_recovery.snapshot_source.snapshot_choice' | holdfast.sso._decide(wanted=sso_snapshot, asked=__sso_asked.results | default([]),
            listing=__sso_listed.stdout | default(''), abouts=_sso_abouts) }}
 
 - name: Refuse a snapshot that cannot be found

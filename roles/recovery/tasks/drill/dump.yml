@@ -20,7 +20,7 @@
 - name: Check the files
   ansible.builtin.set_fact:
     _sso_drill_faults: >-
-      {{ '_drill.file_errors' | holdfast.sso._decide(
+      {{ '_recovery.drill.file_errors' | holdfast.sso._decide(
            found=__sso_drilled.results, checksums=[_sso_manifest.database.sha256, _sso_manifest.secret.sha256, _sso_secret.sha256],
            opener_error=_sso_opener.error) }}
 

@@ -38,7 +38,7 @@
     - name: Record why it was refused
       ansible.builtin.set_fact:
         _sso_drill_faults: >-
-          {{ '_preflight.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_choice.source, variable='sso_snapshot',
+          {{ '_recovery.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_choice.source, variable='sso_snapshot',
                fetch=__sso_download if _sso_choice.host else __sso_snapshot_fetch,
              proof=_sso_proof | default({}), choice=_sso_choice) }}
 

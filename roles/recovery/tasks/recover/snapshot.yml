@@ -17,14 +17,14 @@
       holdfast.sso.refuse:
         heading: the recovery was refused, and nothing was changed
         reasons: >-
-          {{ '_preflight.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_recover_snapshot, variable='sso_recover_snapshot',
+          {{ '_recovery.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_recover_snapshot, variable='sso_recover_snapshot',
                fetch=__sso_snapshot_fetch, proof=_sso_proof) }}
 
     - name: Refuse the folder of another environment
       holdfast.sso.refuse:
         heading: the recovery was refused, and nothing was changed
         reasons: >-
-          {{ '_control_node.environment_id.recovery_folder_errors' | holdfast.sso._decide(
+          {{ '_folder.environment_id.recovery_folder_errors' | holdfast.sso._decide(
                backup_dir=_sso_backup_dir, environment_id=_sso_proof.proof.environment_id) }}
 
     - name: Refuse rows without signatures, unless they are to be adopted

@@ -41,6 +41,6 @@
     "{{ '_sso_bad_copies' if _sso_faults else '_sso_opened_copy' }}": "{{ _sso_bad_copies + [_sso_fault] if _sso_faults else _sso_copy.label }}"
   vars:
     _sso_faults: >-
-      {{ '_preflight.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_copy.path, variable='sso_snapshot', fetch=__sso_snapshot_fetch,
+      {{ '_recovery.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_copy.path, variable='sso_snapshot', fetch=__sso_snapshot_fetch,
            proof=_sso_proof) }}
     _sso_fault: "{{ _sso_copy.label }} is refused: {{ _sso_faults | first | regex_replace('^the snapshot .*? is refused: ', '') }}"

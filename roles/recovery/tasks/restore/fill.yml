@@ -84,7 +84,7 @@
   ansible.builtin.include_role:
     name: holdfast.sso.master
     tasks_from: restore
-  loop: "{{ '_restore.plan.choose_backups' | holdfast.sso._decide(backups=_sso_backups, needed=_sso_needed, held=__sso_filled.server.held_key_ids) }}"
+  loop: "{{ '_recovery.restore_plan.choose_backups' | holdfast.sso._decide(backups=_sso_backups, needed=_sso_needed, held=__sso_filled.server.held_key_ids) }}"
   loop_control:
     loop_var: _sso_backup
     label: "{{ _sso_backup.path }}"

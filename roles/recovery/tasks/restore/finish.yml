@@ -6,7 +6,7 @@
   delegate_to: "{{ _sso_restore.server }}"
   run_once: true
   register: __sso_mastered
-  until: "'_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_mastered.environment | default(none))"
+  until: "'_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_mastered.environment | default(none))"
   retries: 90
   delay: 1
 
@@ -54,7 +54,7 @@
 - name: Fail if a server that answers cannot encrypt and decrypt
   holdfast.sso.refuse:
     heading: the SSO database is restored, but these servers do not work. See `ssoctl status` there, and run this again
-    reasons: "{{ ('_preflight.servers.server_states' | holdfast.sso._decide(info=__sso_tested)).unproved }}"
+    reasons: "{{ ('_model.servers.server_states' | holdfast.sso._decide(info=__sso_tested)).unproved }}"
   run_once: true
 
 - name: Keep the replaced data on the control node, and report

@@ -32,7 +32,7 @@
       holdfast.sso.server_info:
         caller: "{{ _sso_caller }}"
       register: __sso_mastered
-      until: "'_preflight.failover.master_is_active' | holdfast.sso._decide(environment=__sso_mastered.environment | default(none))"
+      until: "'_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_mastered.environment | default(none))"
       retries: 90
       delay: 1
 

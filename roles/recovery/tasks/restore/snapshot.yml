@@ -4,7 +4,7 @@
   when: inventory_hostname in _sso_restore.snapshot_hosts and sso_snapshot | holdfast.sso.full_path is not file
   vars:
     _sso_sources: >-
-      {{ '_restore.snapshot.snapshot_sources' | holdfast.sso._decide(
+      {{ '_recovery.restore_snapshot.snapshot_sources' | holdfast.sso._decide(
            places=sso_snapshot_places | default([]) | holdfast.sso.snapshot_places | map(attribute='path'), wanted=sso_snapshot,
            reads_remotes=inventory_hostname == _sso_restore.server) }}
     _sso_needs_rclone: "{{ _sso_sources | reject('abs') | length > 0 }}"
@@ -31,7 +31,7 @@
 - name: Choose the snapshot
   ansible.builtin.set_fact:
     _sso_chosen: >-
-      {{ '_restore.snapshot.choose_snapshot' | holdfast.sso._decide(
+      {{ '_recovery.restore_snapshot.choose_snapshot' | holdfast.sso._decide(
            found=dict(_sso_listing | map(attribute='inventory_hostname') | zip(_sso_lists)), wanted=sso_snapshot, plan=_sso_restore) }}
     _sso_bad_copies: []
   vars:

@@ -9,14 +9,14 @@
     listeners: "{{ _sso_source_host.listeners }}"
   delegate_to: "{{ _sso_source_host.host }}"
   loop: >-
-    {{ '_preflight.addresses.plan_proofs' | holdfast.sso._decide(
+    {{ '_checks.addresses.plan_proofs' | holdfast.sso._decide(
          hosts=ansible_play_hosts, groups=groups, hostvars=hostvars, is_restoring=_sso_restores_database) }}
   loop_control:
     loop_var: _sso_source_host
     label: "{{ _sso_source_host.host }}"
     break_when: __sso_address_proofs.problems | default([]) is truthy
   run_once: true
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=_sso_source_host.host, hostvars=hostvars, at_least=120) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=_sso_source_host.host, hostvars=hostvars, at_least=120) }}"
   register: __sso_address_proofs
   # One broken client must not stop a fleet. It tests the address again before it uses it.
   failed_when: __sso_address_proofs is failed and _sso_source_host.host in groups['sso_servers']
@@ -28,10 +28,10 @@
     heading: "{{ _sso_refusal_heading }}"
     reasons: >-
       {{ (_sso_environment_errors or _sso_standby_errors) + _sso_hosts | map(attribute='_sso_server_errors') | flatten + _sso_host_problems.errors
-         + '_preflight.addresses.list_problems' | holdfast.sso._decide(results=__sso_address_proofs.results | default([])) + _sso_removed_errors }}
+         + '_checks.addresses.list_problems' | holdfast.sso._decide(results=__sso_address_proofs.results | default([])) + _sso_removed_errors }}
     warnings: "{{ _sso_host_problems.warnings }}"
   vars:
-    _sso_host_problems: "{{ '_server.checks.collect_problems' | holdfast.sso._decide(hosts=ansible_play_hosts, hostvars=hostvars) }}"
+    _sso_host_problems: "{{ '_checks.hosts.collect_problems' | holdfast.sso._decide(hosts=ansible_play_hosts, hostvars=hostvars) }}"
     _sso_hosts: "{{ ansible_play_hosts | map('extract', hostvars) }}"
     _sso_others: "{{ _sso_asked_others | default([]) | selectattr('host', 'defined') }}"
     _sso_parts_by_host: >-
@@ -39,10 +39,10 @@
          | combine(dict(_sso_others | map(attribute='item') | zip(_sso_others | map(attribute='host.parts')))) }}
     # A restore has enrolled its new machines before it sets them up.
     _sso_removed_errors: >-
-      {{ '_preflight.removed_servers.removed_server_errors' | holdfast.sso._decide(
+      {{ '_checks.removed_servers.removed_server_errors' | holdfast.sso._decide(
            states=_sso_infos.values() | list + _sso_others, servers=dict(_sso_servers_to_set_up | zip(_sso_servers_to_set_up | map('extract', _sso_infos))),
            is_restoring=_sso_accepts_new_machines)
-         + ([] if _sso_accepts_new_machines or _sso_is_restoring is defined else '_preflight.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(
+         + ([] if _sso_accepts_new_machines or _sso_is_restoring is defined else '_checks.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(
               states=_sso_infos.values() | list + _sso_others, servers=_sso_infos, removed=sso_removed_server | default(''))) }}
     _sso_accepts_new_machines: "{{ _sso_restores_database or _sso_lost_members is defined }}"
     _sso_servers_to_set_up: >-
@@ -53,7 +53,7 @@
            states=_sso_infos, listed=_sso_hosts | selectattr('_sso_is_listed') | map(attribute='inventory_hostname'),
            servers=groups['sso_servers'], topology=sso_topology) }}
     _sso_environment_errors: >-
-      {{ '_preflight.environment.environment_errors' | holdfast.sso._decide(
+      {{ '_checks.environment.environment_errors' | holdfast.sso._decide(
            groups=groups,
            looks=_sso_infos, engine=sso_database_engine, database_address=sso_database_address | default('', true),
            sources=ansible_inventory_sources | default([], true), parts=_sso_parts_by_host, others=_sso_others,

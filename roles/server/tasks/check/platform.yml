@@ -22,7 +22,7 @@
     warnings: "{{ _sso_host_problems.warnings }}"
   vars:
     _sso_host_problems: >-
-      {{ '_server.checks.collect_problems' | holdfast.sso._decide(
+      {{ '_checks.hosts.collect_problems' | holdfast.sso._decide(
            hosts=ansible_play_batch, hostvars=hostvars, running_servers=_sso_running_servers | default(none),
            database_hosts=groups['sso_database'] | default([]), topology=sso_topology, firewalls_are_open=_sso_firewalls_are_open | default(false)) }}
   run_once: true

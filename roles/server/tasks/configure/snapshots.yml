@@ -11,7 +11,7 @@
     paths: "{{ _sso_snapshot_directories }}"
     user: "{{ _sso_user }}"
   # a network file system may not answer
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
   register: __sso_snapshot_directories
   when: _sso_snapshot_directories | length > 0
 

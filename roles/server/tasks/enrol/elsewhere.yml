@@ -12,4 +12,4 @@
   vars:
     _sso_last_asked: "{{ __sso_asked.results | default([]) | last | default({}) }}"
     _sso_signer: "{{ _sso_last_asked.item | default(inventory_hostname) }}"
-  when: "'_preflight.rights.can_sign' | holdfast.sso._decide(info=_sso_last_asked)"
+  when: "'_model.signers.can_sign' | holdfast.sso._decide(info=_sso_last_asked)"

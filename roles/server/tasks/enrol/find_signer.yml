@@ -8,7 +8,7 @@
   delegate_to: "{{ item }}"
   loop: "{{ _sso_possible_signers }}"
   loop_control:
-    break_when: "'_preflight.rights.can_sign' | holdfast.sso._decide(info=__sso_asked)"
+    break_when: "'_model.signers.can_sign' | holdfast.sso._decide(info=__sso_asked)"
   run_once: true
   failed_when: false  # then the next server is asked
   register: __sso_asked

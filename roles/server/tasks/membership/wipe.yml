@@ -8,7 +8,7 @@
   ignore_errors: true  # otherwise a dead host would end the play
   changed_when: false
   check_mode: false
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   register: __sso_wipe
 
 - name: Wipe the server

@@ -9,7 +9,7 @@
 
 - name: Choose the server that checks the rows
   ansible.builtin.set_fact:
-    _sso_adopting_server: "{{ '_preflight.rights.choose_signer' | holdfast.sso._decide(servers=ansible_play_hosts, hostvars=hostvars) }}"
+    _sso_adopting_server: "{{ '_model.signers.choose_signer' | holdfast.sso._decide(servers=ansible_play_hosts, hostvars=hostvars) }}"
   run_once: true
 
 - name: Refuse to go on without a server that can sign

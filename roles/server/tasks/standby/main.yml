@@ -23,7 +23,7 @@
       when: _sso_own_places | length > 0
       any_errors_fatal: false
       # the mirror for rclone may be lost too
-      timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=90) }}"
+      timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=90) }}"
       block:
         - name: Prepare the places for snapshots
           ansible.builtin.include_tasks: configure/snapshots.yml

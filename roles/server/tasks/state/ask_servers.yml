@@ -7,7 +7,7 @@
   become: true
   ignore_unreachable: true
   ignore_errors: true  # servers that do not answer are named, and later tasks leave them out
-  timeout: "{{ '_login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
+  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   register: __sso_info
   vars:
     _sso_host_is: >-
@@ -17,6 +17,6 @@
 - name: Decide which server receives the changes
   ansible.builtin.set_fact:
     _sso_summary: >-
-      {{ '_preflight.servers.environment_summary' | holdfast.sso._decide(infos=_sso_infos, removed=sso_removed_server | default('', true),
+      {{ '_model.servers.environment_summary' | holdfast.sso._decide(infos=_sso_infos, removed=sso_removed_server | default('', true),
            added=sso_new_server | default('', true)) }}
   run_once: true

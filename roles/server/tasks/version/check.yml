@@ -33,5 +33,5 @@
     # The left-out hosts whose last known version differs from that of the servers in this run.
     _sso_versions: "{{ ansible_play_hosts | map('extract', hostvars, '_sso_version_before') }}"
     _sso_left_behind: >-
-      {{ ('_preflight.servers.environment_summary' | holdfast.sso._decide(infos=_sso_infos, present=ansible_play_hosts, versions=_sso_versions)).left_behind }}
+      {{ ('_model.servers.environment_summary' | holdfast.sso._decide(infos=_sso_infos, present=ansible_play_hosts, versions=_sso_versions)).left_behind }}
   any_errors_fatal: true

@@ -15,7 +15,7 @@ import sys
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._environment_backup import choose_dump_host, dump_errors, next_dump_name
+from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.environment_backup import choose_dump_host, dump_errors, next_dump_name
 
 SHA256 = hashlib.sha256(b"dump").hexdigest()
 PROOF = {

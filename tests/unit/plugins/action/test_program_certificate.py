@@ -19,7 +19,7 @@ import typing as t
 import pytest
 from ansible_collections.holdfast.sso.plugins.action import program_certificate
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import find_x509_extension, public_key_der
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes

@@ -24,13 +24,13 @@ import pytest
 import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.vault import VaultSecret
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import SsodError
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._control_node.vault import AnsibleVault
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.vault import AnsibleVault
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.certificate import find_certificate_files, load_tls_context
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.client import RemoteReader
+from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.servers import list_endpoints
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.certificate import find_certificate_files, load_tls_context
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.client import RemoteReader
-from ansible_collections.holdfast.sso.plugins.plugin_utils._remote.servers import list_endpoints
 
 PROJECT = pathlib.Path(__file__).resolve().parents[4]
 SHARED = runpy.run_path(str(PROJECT / "daemon/tests/support/reader_cases.py"))

@@ -14,7 +14,7 @@ import sys
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._variable_import import find_variables
+from ansible_collections.holdfast.sso.plugins.plugin_utils._store.variable_import import find_variables
 from databases import create_schema
 from pki import Authority
 from servers import OWN_GROUP, Fleet

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils._overwrites import describe_overwrites, describe_returning_values
+from ansible_collections.holdfast.sso.plugins.module_utils._store.overwrites import describe_overwrites, describe_returning_values
 from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 

@@ -12,7 +12,7 @@ import json
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.module_utils import _deliveries as paths
+from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import request as paths
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request, plan_change
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import find_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries

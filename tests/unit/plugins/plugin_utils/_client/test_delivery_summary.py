@@ -10,7 +10,7 @@ import json
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.report import report_lines
-from ansible_collections.holdfast.sso.plugins.plugin_utils._final_report import make_report
+from ansible_collections.holdfast.sso.plugins.plugin_utils._reports.final import make_report
 
 
 def test_silent_server_without_a_row_is_named() -> None:

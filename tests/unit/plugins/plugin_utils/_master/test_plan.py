@@ -10,8 +10,8 @@ import dataclasses
 import typing as t
 
 import pytest
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import BackupSettings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import (
-    BackupSettings,
     MasterRun,
     master_errors,
     plan_master,

@@ -1,0 +1,1 @@
+../../../daemon/src/ssod/core/text.py

@@ -1,1 +1,0 @@
-../../daemon/src/ssod/core/secret_fields.py

@@ -1,1 +1,0 @@
-../../daemon/src/ssod/core/text.py
