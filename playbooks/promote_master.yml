@@ -15,8 +15,7 @@
   vars_files: vars/connection.yml
   tasks:
     - name: Make another server the master
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.master
         tasks_from: promote
-      # One host runs the role, because with hundreds of servers even skipped tasks take time. A plain server needs its own variables.
-      when: inventory_hostname == (sso_new_master if sso_new_master | default('') in ansible_play_hosts else ansible_play_hosts | first)
+        rolespec_validate: false  # its first task checks the variables once, and not on every host

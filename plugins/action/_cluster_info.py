@@ -15,6 +15,8 @@ from ansible_collections.holdfast.sso.plugins.action import server_info
 class ActionModule(server_info.ActionModule):
     """Runs the module, and turns the host's time in `clock` into its offset from the control node, in seconds."""
 
+    MIN_SECONDS = 120
+
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result = super().run(tmp, task_vars)
         if "member" in result:  # a login and the start of a module can take seconds, but the way back does not

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible import constants as C
 from ansible.plugins.action import ActionBase
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import show_report
 
 SPEC = {
     "msg": {"type": "raw", "required": True},
@@ -25,18 +24,4 @@ class ActionModule(ActionBase):
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         super().run(tmp, task_vars)
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
-        is_list = not isinstance(options["msg"], str)
-        text = "\n".join(map(str, options["msg"])) if is_list else options["msg"]
-        settings = self._read_output_settings()
-        # As JSON, a text would be one long line with \n in it.
-        shown = text.splitlines() if is_list or ("\n" in text and settings.get("result_format") != "yaml") else text
-        if errors := [each for each in options["errors"] if each]:
-            return refusal(errors, options["heading"]) | {"details": shown}
-        # Print only what the callback hides. Other lines would break an output that is meant for programs.
-        if not settings.get("display_ok_hosts", True):
-            self._display.display(f"\n{text}")
-        return {"changed": False, "msg": shown, "_ansible_verbose_always": True}
-
-    def _read_output_settings(self) -> dict[str, t.Any]:
-        callback = self._shared_loader_obj.callback_loader.get(C.DEFAULT_STDOUT_CALLBACK, class_only=True)
-        return dict(C.config.get_plugin_options("callback", callback._load_name))
+        return show_report(self, options["msg"], options["heading"], options["errors"])

@@ -15,13 +15,15 @@ import typing as t
 from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.action.secret_copy import MEMORY
 from ansible_collections.holdfast.sso.plugins.action.server_info import ActionModule as ServerInfoAction
-from ansible_collections.holdfast.sso.plugins.action.server_info import module_failed_to_start
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import module_failed_to_start
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.ports import Probe, Source, plan_probes
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import describe_platform, find_platform
 
 
 class ActionModule(ServerInfoAction):
     """Has the same options and results as the module."""
+
+    MIN_SECONDS = 600  # the module may wait for ssod, for a database and for each port
 
     def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         options = self._task.args

@@ -6,14 +6,13 @@
 
 from __future__ import annotations
 
-import functools
-import pathlib
 import typing as t
 
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.validation import check_type_dict
 from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.role_specs import ROLES_DIR, load_entry_points
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.yaml_values import (
     FileReader,
     misspelled_name_errors,
@@ -25,7 +24,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.snapshot_places import KEEP_RANGES, place_errors
 
-ROLES_DIR = pathlib.Path(__file__).resolve().parents[2] / "roles"
 TEXT_OPTION_TYPES = {"str", "path"}
 # The values of these variables are yes and no. YAML may read them as true and false, which is no error.
 YES_NO_VARIABLES = {"sso_rotate"}
@@ -85,15 +83,10 @@ def load_variable_specs(without: t.Collection[str] = ()) -> dict[str, dict[str, 
     """The specification of each variable, except those that only the entry points in `without` have."""
     specs: dict[str, dict[str, t.Any]] = {}
     for path in ROLES_DIR.glob("*/meta/argument_specs.yml"):
-        for name, entry in _load_entry_points(path).items():
+        for name, entry in load_entry_points(path.parents[1].name).items():
             if f"{path.parents[1].name}/{name}" not in without:
                 specs.update(entry.get("options") or {})
     return specs
-
-
-@functools.cache
-def _load_entry_points(path: pathlib.Path) -> dict[str, dict[str, t.Any]]:
-    return yaml_load(path.read_text(encoding="utf-8"))["argument_specs"]
 
 
 def choose_yaml_check(option: t.Mapping[str, t.Any]) -> Check | None:

@@ -37,17 +37,7 @@ _value:
 
 import typing as t
 
-from ansible.errors import AnsibleFilterError
-from ansible.module_utils.common.validation import check_type_dict
-
-
-def as_dict(value: t.Any) -> dict[str, t.Any]:
-    if value is None or value == "":
-        return {}
-    try:
-        return check_type_dict(value)
-    except TypeError as error:
-        raise AnsibleFilterError(f"this is not a dictionary: {value}") from error
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_dict
 
 
 class FilterModule:

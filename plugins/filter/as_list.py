@@ -38,43 +38,9 @@ _value:
   type: list
 """
 
-import ast
-import contextlib
-import json
-import re
 import typing as t
 
-from ansible.errors import AnsibleFilterError
-from ansible_collections.holdfast.sso.plugins.module_utils._api.text import split_principals
-
-# A list as in YAML, such as [group:a, group:b].
-_UNQUOTED_LIST_PATTERN = re.compile(r"""\s*\[([^\[\]{}"'\u201c\u201d]*)\]\s*""")
-
-
-def as_list(value: t.Any) -> list[t.Any]:
-    if value is None:
-        return []
-    if isinstance(value, str):
-        value = _parse_bracketed_list(value) if value.lstrip().startswith("[") else _split_at_commas(value)
-    elif isinstance(value, (bool, int, float)):
-        value = [value]
-    elif isinstance(value, t.Mapping):
-        raise AnsibleFilterError(f"expected a list, but got a dictionary: {', '.join(map(str, value))}")
-    value = [str(each) if isinstance(each, (int, float)) and not isinstance(each, bool) else each for each in value]
-    return [part for each in value for part in (split_principals(each) if isinstance(each, str) else [each])]
-
-
-def _split_at_commas(text: str) -> list[t.Any]:
-    return [part.strip() for part in text.split(",") if part.strip()]
-
-
-def _parse_bracketed_list(text: str) -> list[t.Any]:
-    for parse in (json.loads, ast.literal_eval):
-        with contextlib.suppress(ValueError, SyntaxError):
-            return parse(text)
-    if match := _UNQUOTED_LIST_PATTERN.fullmatch(text):
-        return _split_at_commas(match[1])
-    raise AnsibleFilterError(f"expected a list, but this text is not valid JSON: {text}")
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_list
 
 
 class FilterModule:

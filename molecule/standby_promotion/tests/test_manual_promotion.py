@@ -85,6 +85,7 @@ def test_promoting_the_master_again_changes_nothing(env: Environment, outage: Ou
     again = env.run_playbook("promote_master", "-e", f"sso_new_master={outage.new}")
     assert again.changed == 0
     assert "there was nothing to do" in again.output
+    assert again.output.count("\nTASK [") <= 10
 
 
 def test_site_changes_nothing_after_a_promotion(env: Environment) -> None:
@@ -95,7 +96,7 @@ def test_loser_of_two_simultaneous_runs_names_the_winner(env: Environment, outag
     """The first run is frozen after its checks, and wakes up when the second one has ended."""
     loser = next(host for host in ("m1", "m2", "s2") if host not in (outage.old, outage.new))
     with env.start_playbook("promote_master", "-e", f"sso_new_master={loser}") as first:
-        first.wait_for_output("Test the activation without carrying it out")
+        first.wait_for_output("Prepare the new master")
         first.process.send_signal(signal.SIGSTOP)
         env.run_playbook("promote_master", "-e", f"sso_new_master={outage.old}")
         first.process.send_signal(signal.SIGCONT)

@@ -111,13 +111,14 @@ def test_wrong_passphrase_and_outdated_backup_change_nothing(env: Environment, o
 @pytest.mark.slow
 def test_killed_runs_stop_no_decryption_and_leave_no_passphrase(env: Environment, probes: Probes, outage: Recording) -> None:
     with env.start_playbook(*PROMOTE) as playbook:
-        playbook.wait_for_output("Compare the backup with the database")
+        playbook.wait_for_output("Prove that the backup has the whole keyring")
+        env.ssh("s1", "timeout 60 sh -c 'until ls /run/holdfast-credential*; do sleep 0.05; done'")
     assert "/run/holdfast-credential" in env.ssh("s1", TEMPORARY_FILES)
     assert promote_with_kills(env) == {
         "Let ssod become the master",
         "Restart ssod",
-        "Make a key for snapshots",
-        "Sign the enrolment as a standby's",
+        "Restore the backup",
+        "Enrol the server as a standby",
         "Activate the new master",
     }
     assert_working_master(env)
@@ -135,7 +136,7 @@ def test_rebooted_server_becomes_the_master_and_stays_it(env: Environment, probe
     reboot(env, probes)
     assert env.server("s1")["key_id"] is None
     if is_killed:
-        assert "Restore the master secret, after a check that the database needs this one" in promote_with_kills(env)
+        assert "Restore the backup" in promote_with_kills(env)
     else:
         report.seconds("promote_plain_server", env.run_playbook(*PROMOTE).seconds)
     assert_working_master(env)

@@ -10,7 +10,9 @@ ssh has one limit for the TCP connection, a bastion and the key exchange, and An
 dead host quickly also ends a slow login. `ask_patiently` tells the two apart.
 """
 
+import contextlib
 import re
+import signal
 import time
 import typing as t
 
@@ -59,6 +61,31 @@ def task_timeout(*, host: str, hostvars: HostVars, at_least: int = 0) -> int:
     """A value for the keyword `timeout` that leaves time for a first attempt to log in, for a patient one, and for a module."""
     first_attempt = min(configured_seconds(host, hostvars), MIN_LOGIN_SECONDS)
     return max(at_least, first_attempt + login_seconds(host, hostvars) + MODULE_SECONDS)
+
+
+class _TimeIsUp(BaseException):
+    """This is no Exception, because Ansible would then try the connection again."""
+
+
+@contextlib.contextmanager
+def time_limit(seconds: int) -> t.Iterator[None]:
+    """Raise AnsibleConnectionFailure after this time. ssh waits for ever if a host has lost its power since the login."""
+
+    def interrupt(*_unused: object) -> t.NoReturn:
+        raise _TimeIsUp
+
+    if signal.getitimer(signal.ITIMER_REAL)[0]:  # the task has a limit of its own
+        yield
+        return
+    handler = signal.signal(signal.SIGALRM, interrupt)
+    signal.alarm(seconds)
+    try:
+        yield
+    except _TimeIsUp:
+        raise AnsibleConnectionFailure(f"no answer within {seconds} s") from None
+    finally:
+        signal.alarm(0)
+        signal.signal(signal.SIGALRM, handler)
 
 
 def ask_patiently[Result](action: ActionBase, ask: t.Callable[[], Result], task_vars: t.Mapping[str, t.Any] | None) -> Result:

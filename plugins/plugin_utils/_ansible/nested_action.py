@@ -18,10 +18,14 @@ SPEC = {"module": {"type": "str", "required": True}, "args": {"type": "dict", "r
 
 
 class NestedAction(ActionBase):
-    def run_nested(self, module: str, args: t.Mapping[str, t.Any], task_vars: t.Mapping[str, t.Any], connection: ConnectionBase) -> dict[str, t.Any]:
+    def run_nested(
+        self, module: str, args: t.Mapping[str, t.Any], task_vars: t.Mapping[str, t.Any], connection: ConnectionBase, check_mode: bool | None = None
+    ) -> dict[str, t.Any]:
         """Returns the result that a task with this module would have."""
         task = self._task.copy()
         task.action, task.args = module, dict(args)
+        if check_mode is not None:
+            task.check_mode = check_mode
         actions = self._shared_loader_obj.action_loader
         action = actions.get(
             module if actions.has_plugin(module) else "ansible.legacy.normal",

@@ -25,6 +25,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import
     candidate_hosts,
 )
 
+# Prints the XML of crm_mon, then the time at which a preference for the host expires, and then the cluster's name for the host.
+ASK_CLUSTER = "/usr/sbin/crm_mon --one-shot --output-as=xml && date --utc --date '+10 minutes' '+%Y-%m-%d %H:%M:%SZ' && /usr/sbin/crm_node --name"
 # ssod refuses to activate a plain server with this condition. The promotion removes its cause.
 PLAIN_SERVER_CONDITION = "server.may_become_master is false in its configuration"
 
@@ -34,7 +36,7 @@ class PromotionPreflight:
     """What is known before a promotion of `host`.
 
     `info` and `dry_run` are its results of the modules server_info and master_server, also if they have failed. `cluster` is the output of
-    tasks/promote/ask_cluster.yml, and `obstacles` are what would prevent a failover there. `restore` has the reasons why the master secret
+    ASK_CLUSTER, and `obstacles` are what would prevent a failover there. `restore` has the reasons why the master secret
     could not be restored. `is_left_out` says whether --limit leaves the host out.
     """
 
@@ -162,7 +164,7 @@ def _cluster_promotion_errors(promotion: PromotionPreflight) -> t.Iterator[str]:
 
 
 def _is_online_with_quorum(output: str) -> bool:
-    """`output` comes from tasks/promote/ask_cluster.yml: the XML of crm_mon and, in the last line, the cluster's name for the host."""
+    """`output` is that of ASK_CLUSTER."""
     return 'with_quorum="true"' in output and output.splitlines()[-1] in re.findall(r'<node name="([^"]+)"[^>]* online="true"', output)
 
 

@@ -14,6 +14,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import describe_missing
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.step_table import Step, describe_selftest, format_steps
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import server_states
+from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.plan import PromotionPlan
 from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.steps import cut_off_errors, overruled_errors
 
 Fields = t.Mapping[str, t.Any]
@@ -22,29 +23,31 @@ WOULD_BE_DONE = "would be done"
 
 @dataclasses.dataclass(frozen=True)
 class Promotion:
-    """A promotion of `host` that has ended. `variables` are its host variables, and `servers` is the group sso_servers.
+    """A promotion that has ended. `variables` are those of the new master, and `servers` is the group sso_servers.
 
-    `began` and `ended` are in seconds since 1970. `info` is the host's answer from before. The fields after it are the results of the
-    tasks. The result of a task that has not run is empty, or says that it was skipped.
+    `began` and `ended` are in seconds since 1970. The fields after `backup` are the results of the steps. The result of
+    a step that has not run is empty, or says that it was skipped.
     """
 
-    host: str
     variables: Fields
     environment: str
     servers: t.Sequence[str]
-    plan: Fields
+    plan: PromotionPlan
     began: float
     ended: float
     check_mode: bool
     has_named_backup: bool
     backup: Fields
-    info: Fields
     restore: Fields
     step_down: Fields
     activation: Fields
     distribution: Fields
     selftest: Fields
     master_state: Fields
+
+    @property
+    def host(self) -> str:
+        return self.plan.host
 
 
 def make_report(run: Promotion) -> dict[str, t.Any]:
@@ -63,7 +66,7 @@ def _server_errors(run: Promotion) -> list[str]:
     if run.check_mode:
         return []
     own = [] if "server" in run.selftest else [f"{run.host}: {run.selftest['msg']}"]
-    return [*own, *server_states(run.info, run.selftest)["unproved"], *cut_off_errors(host=run.host, plan=run.plan, info=run.selftest)]
+    return [*own, *server_states(run.plan.info, run.selftest)["unproved"], *cut_off_errors(plan=run.plan, info=run.selftest)]
 
 
 def _missing_secret_errors(run: Promotion) -> list[str]:
@@ -78,19 +81,19 @@ def _missing_secret_errors(run: Promotion) -> list[str]:
 
 def _describe_outcome(run: Promotion) -> str:
     plan = run.plan
-    old_master = plan["old_master"] or "nobody"
-    if plan["is_done"]:
-        return f"{run.host} is the master of {run.environment} already (epoch {plan['epoch']}): {_describe_repair(run)}"
+    old_master = plan.old_master or "nobody"
+    if plan.is_done:
+        return f"{run.host} is the master of {run.environment} already (epoch {plan.epoch}): {_describe_repair(run)}"
     if run.check_mode:
-        return f"{run.host} would become the master of {run.environment} (now: {old_master}, epoch {plan['epoch']})"
-    return f"{run.host} is the master of {run.environment} (before: {old_master}, epoch {plan['epoch']} -> {run.activation['master']['epoch']})"
+        return f"{run.host} would become the master of {run.environment} (now: {old_master}, epoch {plan.epoch})"
+    return f"{run.host} is the master of {run.environment} (before: {old_master}, epoch {plan.epoch} -> {run.activation['master']['epoch']})"
 
 
 def _describe_repair(run: Promotion) -> str:
     """What the run has done for a server that was the master already."""
-    if run.plan["becomes_standby"]:
+    if run.plan.becomes_standby:
         return "it lacked the enrolment of a standby"
-    if run.plan["missing_key_ids"]:
+    if run.plan.missing_key_ids:
         return "it lacked a master secret"
     if not run.activation.get("changed"):
         return "there was nothing to do"
@@ -99,42 +102,42 @@ def _describe_repair(run: Promotion) -> str:
 
 def _describe_time(run: Promotion) -> str:
     environment = run.selftest.get("environment")
-    key_id = environment["current_key_id"] if environment else run.plan["key_id"]
+    key_id = environment["current_key_id"] if environment else run.plan.key_id
     return f"key id {key_id or 'none'}, in {run.ended - run.began:.1f} s, {time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(run.ended))}"
 
 
 def _list_steps(run: Promotion) -> t.Iterator[Step]:
     plan = run.plan
-    yield f"checked {run.host}", "it is the master already" if plan["is_done"] else "it can be the master"
+    yield f"checked {run.host}", "it is the master already" if plan.is_done else "it can be the master"
     yield from _list_preparations(run)
-    if not plan["is_done"]:
+    if not plan.is_done:
         result = WOULD_BE_DONE if run.check_mode else f"epoch {run.activation['master']['epoch']}"
-        if plan["is_cluster"]:
-            yield f"the cluster moved {plan['resource']}", result
+        if plan.is_cluster:
+            yield f"the cluster moved {plan.resource}", result
         else:
-            yield f"stepped down {plan['old_master'] or 'nobody'}", _describe_step_down(run)
+            yield f"stepped down {plan.old_master or 'nobody'}", _describe_step_down(run)
             yield f"made {run.host} the master", result
     yield "told the other servers", _describe_distribution(run)
-    yield describe_selftest(run.selftest, info=run.info, check_mode=run.check_mode)
+    yield describe_selftest(run.selftest, info=run.plan.info, check_mode=run.check_mode)
 
 
 def _list_preparations(run: Promotion) -> t.Iterator[Step]:
     plan, backup = run.plan, os.path.basename(run.backup.get("file", ""))
-    if "make_standby" in plan["preparations"]:
-        source = backup if plan["needs_restore"] else "its sealed copy"
-        result = f"with the keyring from {plan['old_master'] if plan['has_working_master'] else source}"
+    if plan.becomes_standby:
+        source = backup if plan.needs_restore else "its sealed copy"
+        result = f"with the keyring from {plan.old_master if plan.has_working_master else source}"
         yield f"made {run.host} a standby", f"{WOULD_BE_DONE}, {result}" if run.check_mode else result
-    if "restore_missing" in plan["preparations"]:
-        result = describe_missing(key_ids=plan["missing_key_ids"], backup=run.backup, result=run.restore, check_mode=run.check_mode)
+    if plan.restores_backup and not plan.needs_restore:
+        result = describe_missing(key_ids=plan.missing_key_ids, backup=run.backup, result=run.restore, check_mode=run.check_mode)
         yield "restored the missing secrets", result
-    if "restore_secret" in plan["preparations"]:
+    if plan.restores_backup and plan.needs_restore:
         yield f"restored {backup}", WOULD_BE_DONE if run.check_mode else run.restore["restored"]["current_key_id"]
 
 
 def _describe_step_down(run: Promotion) -> str:
-    if not run.plan["old_master"]:
+    if not run.plan.old_master:
         return "there was no master"
-    if not run.plan["steps_down"]:
+    if not run.plan.steps_down:
         return "it does not act; the new epoch overrules it"
     if run.check_mode:
         return WOULD_BE_DONE
@@ -149,13 +152,13 @@ def _describe_distribution(run: Promotion) -> str:
     if not (found := run.distribution.get("distribution")):
         return str(run.distribution.get("msg", "there is no master secret"))
     holders = sum(each["key_id"] == found["key_id"] for each in found["servers"])
-    is_left_out = run.plan["other_master"] in {each["name"] for each in run.info["servers"]} - {each["name"] for each in found["servers"]}
-    return f"{holders} of {len(found['servers'])} hold the same key id" + (f", not counting {run.plan['other_master']}" if is_left_out else "")
+    is_left_out = run.plan.other_master in {each["name"] for each in run.plan.info["servers"]} - {each["name"] for each in found["servers"]}
+    return f"{holders} of {len(found['servers'])} hold the same key id" + (f", not counting {run.plan.other_master}" if is_left_out else "")
 
 
 def _format_servers(run: Promotion) -> str:
     row = "{!s:16} {!s:10} {!s:9} {!s:>5}  {:8}  {}".format
-    states = server_states(run.info, run.selftest)["servers"]
+    states = server_states(run.plan.info, run.selftest)["servers"]
     lines = [row("server", "state", "master", "epoch", "key id", "encrypts and decrypts")]
     for each in states:
         if each["answers"]:
@@ -173,7 +176,7 @@ def _list_advice(run: Promotion) -> t.Iterator[str]:
     copy, rights = (run.selftest.get(part) or {} for part in ("local_copy", "rights"))
     if copy.get("newer_rows") or copy.get("awaits_decision") or rights.get("put_back"):
         yield "DATABASE HAS LOST changes of values or rights: see docs/runbooks/rolled-back.md"
-    if not run.plan["was_plain"]:
+    if not run.plan.was_plain:
         return
     sealing = f", sealed with {run.selftest['server']['sealing']['key']}" if "server" in run.selftest else ""
     yield f"{run.host} {'would store' if run.check_mode else 'now stores'} the keyring on its disk{sealing}: protect it like a standby"
@@ -182,7 +185,7 @@ def _list_advice(run: Promotion) -> t.Iterator[str]:
         yield f"NO SNAPSHOTS until site.yml has given {run.host} their key. A folder or an inventory that may be old makes none"
     if problem := run.variables.get("_sso_places_problem"):
         yield f"THE PLACES FOR SNAPSHOTS ARE NOT READY: {problem}"
-    if run.plan["is_listed"]:
+    if run.plan.is_listed:
         yield "next: run site.yml"
     elif "sso_may_become_master" in run.variables:
         yield f"next: remove the line `sso_may_become_master: false` of {run.host} from the inventory, and run site.yml"

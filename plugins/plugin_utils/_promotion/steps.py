@@ -8,6 +8,8 @@
 
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.plan import PromotionPlan
+
 Fields = t.Mapping[str, t.Any]
 
 
@@ -33,39 +35,39 @@ def expected_epoch(*, planned: int, step_down: Fields, info: Fields) -> int:
     return int(environment["epoch"] if environment and environment["master"] is None else planned)
 
 
-def servers_to_wait_for(*, plan: Fields, info: Fields, step_down: Fields) -> list[str]:
-    """The servers that must confirm the master secret, or [] for all. `info` is the new master's answer from before the promotion.
+def servers_to_wait_for(*, plan: PromotionPlan, step_down: Fields) -> list[str]:
+    """The servers that must confirm the master secret, or [] for all.
 
-    A lost master is left out. After a rollback, the activation may have changed the list of servers, so that of `info` is useless.
+    A lost master is left out. After a rollback, the activation may have changed the list of servers, so that of the plan is useless.
     """
-    if plan["is_done"] or plan["is_cluster"] or "master" in step_down or info.get("rollback"):
+    if plan.is_done or plan.is_cluster or "master" in step_down or plan.info.get("rollback"):
         return []
-    return [each["name"] for each in info["servers"] if each["name"] != plan["other_master"]]
+    return [each["name"] for each in plan.info["servers"] if each["name"] != plan.other_master]
 
 
-def describe_failed_activation(*, host: str, plan: Fields, activation: Fields) -> str:
+def describe_failed_activation(*, plan: PromotionPlan, activation: Fields) -> str:
     """The heading above `activation_errors`."""
-    if plan["is_done"] or plan["is_cluster"]:
-        return f"{host} was made the master, but it has not checked the database for a rollback"
+    if plan.is_done or plan.is_cluster:
+        return f"{plan.host} was made the master, but it has not checked the database for a rollback"
     problem = activation.get("problem")
     is_refused = problem == "forbidden" or (problem == "activation-refused" and "nothing was changed" in activation["msg"])
-    if is_refused and not (plan["preparations"] or plan["steps_down"]):
+    if is_refused and not (plan.needs_preparation or plan.steps_down):
         return "the promotion was refused, and nothing was changed"
-    return f"{host} does not act as the master"
+    return f"{plan.host} does not act as the master"
 
 
-def activation_errors(*, host: str, plan: Fields, activation: Fields, info: Fields) -> list[str]:
+def activation_errors(*, plan: PromotionPlan, activation: Fields, info: Fields) -> list[str]:
     """Why the activation has failed. `info` is the host's answer from afterwards."""
-    environment = info.get("environment") or {}
-    has_changed = environment.get("epoch", plan["epoch"]) != plan["epoch"]
+    host, environment = plan.host, info.get("environment") or {}
+    has_changed = environment.get("epoch", plan.epoch) != plan.epoch
     if has_changed and environment["master"] not in (None, host):
         standby = f"{host} is a standby now, and stores the keyring. Move it to group sso_standbys, or let site.yml make it a plain server again"
-        return [_describe_winner(environment), *([standby] if plan.get("becomes_standby") else [])]
+        return [_describe_winner(environment), *([standby] if plan.becomes_standby else [])]
     errors = list(activation.get("conditions") or [activation["msg"]])
     if has_changed and environment["master"] is None:
-        errors.append(f"no server is the master now: run this again, or go back with -e sso_new_master={plan['old_master'] or 'HOST'}")
-    elif not environment and plan.get("steps_down"):
-        errors.append(f"{plan['old_master']} may have stepped down, so that no server is the master: run this again when {host} and the database answer")
+        errors.append(f"no server is the master now: run this again, or go back with -e sso_new_master={plan.old_master or 'HOST'}")
+    elif not environment and plan.steps_down:
+        errors.append(f"{plan.old_master} may have stepped down, so that no server is the master: run this again when {host} and the database answer")
     return errors
 
 
@@ -77,16 +79,16 @@ def overruled_errors(*, host: str, info: Fields) -> list[str]:
     return [_describe_winner(environment) if environment["master"] else "another run has just stepped it down: see status.yml"]
 
 
-def cut_off_errors(*, host: str, plan: Fields, info: Fields) -> list[str]:
+def cut_off_errors(*, plan: PromotionPlan, info: Fields) -> list[str]:
     """Return an error for each server that has reported since the promotion, but has no connection to the host.
 
     No run has tested the ports between plain servers.
     """
-    if not plan["was_plain"] or not (info.get("everywhere") and info["environment"]):
+    if not plan.was_plain or not (info.get("everywhere") and info["environment"]):
         return []
-    silent = {each["name"] for each in info["everywhere"]["servers"] if not each["answers"]} - {plan["old_master"]}
+    silent = {each["name"] for each in info["everywhere"]["servers"] if not each["answers"]} - {plan.old_master}
     return [
-        f"{each['name']}: it runs, but does not reach {host}. Open the port of ssod between them, or promote another server"
+        f"{each['name']}: it runs, but does not reach {plan.host}. Open the port of ssod between them, or promote another server"
         for each in info["servers"]
         if each["name"] in silent and each["epoch"] == info["environment"]["epoch"] and each.get("standing") == "detached"
     ]

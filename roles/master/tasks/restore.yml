@@ -9,9 +9,14 @@
     _sso_asked_server_is: "{{ 'needed' if inventory_hostname == sso_restore_host | default('') else 'optional' }}"
 
 - name: Choose the backup
-  ansible.builtin.import_tasks: restore/choose_backup.yml
-  vars:
-    _sso_wanted_key_id: "{{ _sso_infos[sso_restore_host].environment.current_key_id | default('', true) }}"
+  ansible.builtin.set_fact:
+    _sso_chosen_backup: >-
+      {{ '_master.restore.choose_backup' | holdfast.sso._decide(
+           key_id=_sso_infos[sso_restore_host].environment.current_key_id | default('', true), directory=_sso_backup_dir,
+           file=sso_restore_file | default('', true) | holdfast.sso.full_path,
+           protection=sso_restore_protection | default('', true), passphrase_file=sso_backup_passphrase_file,
+           share_files=sso_backup_share_files | holdfast.sso.as_list, identity_file=sso_backup_identity_file | default('', true)) }}
+  run_once: true
 
 - name: Refuse a restore that cannot work, and list every reason
   holdfast.sso.refuse:
@@ -22,9 +27,12 @@
   run_once: true
 
 - name: Restore the master secret
-  ansible.builtin.import_tasks: restore/on_host.yml
-  vars:
-    _sso_restore_to: "{{ sso_restore_host }}"
+  holdfast.sso._restore:
+    backup: "{{ _sso_chosen_backup }}"
+  become: true
+  delegate_to: "{{ sso_restore_host }}"
+  run_once: true
+  register: __sso_restored
 
 - name: Name the secrets that stay pruned
   holdfast.sso._report:

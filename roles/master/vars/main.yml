@@ -9,34 +9,12 @@ _sso_backup_on_host: "{{ sso_backup_host_dir }}/{{ _sso_environment_in_file }}.a
 # Secret files on a host are only in memory, so that no disk keeps them.
 _sso_credential_on_host: /run/holdfast-credential
 _sso_shares_on_host: /run/holdfast-shares
-_sso_backup_on_host_for_restore: /run/holdfast-restore-{{ _sso_restore_id }}.age
 # The host removes such a file after this many seconds, even if the run was killed.
 _sso_secret_lifetime: 180
 
-# Arguments of tasks/restore/on_host.yml.
-_sso_only_checks_backup: false
-_sso_is_restore_optional: false
-_sso_makes_snapshot_key: false
-
-# A promotion. The candidate is the server that is to become the master.
-_sso_candidate: "{{ sso_new_master | default('', true) }}"
-_sso_candidate_operator: "{{ (hostvars[_sso_candidate] | default({})).sso_operator | default(sso_operator) }}"
-_sso_candidate_timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=_sso_candidate or inventory_hostname, hostvars=hostvars) }}"
-# The argument of tasks/promote/ask_and_refuse.yml: whether no promotion follows in this run.
-_sso_only_checks_promotion: false
-# What the plan and the refusal both depend on. PromotionPreflight in plugin_utils/_promotion/checks.py describes it.
-_sso_promotion_request:
-  host: "{{ _sso_candidate }}"
-  info: "{{ __sso_candidate_info }}"
-  groups: "{{ groups }}"
-  topology: "{{ sso_topology }}"
-  database: "{{ sso_database_engine | default('postgresql') }}"
-  database_resource: "{{ sso_cluster_database_resource | string }}"
-  expected_epoch: "{{ sso_expected_epoch | int if sso_expected_epoch is defined and sso_expected_epoch is not none else none }}"
-  is_left_out: "{{ _sso_candidate not in ansible_play_hosts_all }}"
-_sso_present_plan: >-
-  {{ '_promotion.plan.plan_promotion' | holdfast.sso._decide(
-       request=_sso_promotion_request, hostvars=hostvars, check_mode=ansible_check_mode, only_checks=_sso_only_checks_promotion) }}
+# The server that a promotion makes the master. Without sso_new_master, the promotion is refused, but Ansible needs a host for that too.
+_sso_candidate: "{{ sso_new_master | default(inventory_hostname, true) }}"
+_sso_candidate_operator: "{{ hostvars[_sso_candidate].sso_operator | default(sso_operator) }}"
 
 # Short names for what the inventory says.
 _sso_is_cluster: "{{ sso_topology != 'standby_promotion' }}"

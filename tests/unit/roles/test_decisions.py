@@ -77,8 +77,6 @@ def test_every_private_variable_is_defined_and_used() -> None:
     [
         ("server/tasks/main.yml", "_server.plan.server_plan"),
         ("server/tasks/install/main.yml", "_server.plan.install_plan"),
-        ("master/tasks/promote.yml", "_promotion.plan.list_preparations"),
-        ("master/tasks/promote/ask_and_refuse.yml", "_promotion.plan.list_questions"),
         ("pki/tasks/main.yml", "_pki.steps.certificate_steps"),
         ("pki/tasks/control_node.yml", "_pki.steps.control_node_steps"),
     ],

@@ -74,4 +74,4 @@ def test_every_play_that_connects_has_the_same_settings() -> None:
 def test_no_task_has_a_fixed_limit_that_a_login_could_exceed() -> None:
     """A promotion does not need the old master."""
     paths = [*PROJECT.glob("roles/*/tasks/**/*.yml"), *PROJECT.glob("playbooks/**/*.yml")]
-    assert [path.name for path in paths if re.search(r"(?m)^ +(ansible_(ssh_)?)?timeout: \d", path.read_text("utf-8"))] == ["step_down.yml"]
+    assert [path.name for path in paths if re.search(r"(?m)^ +(ansible_(ssh_)?)?timeout: \d", path.read_text("utf-8"))] == ["promote.yml"]

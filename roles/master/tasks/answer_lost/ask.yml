@@ -1,8 +1,10 @@
 ---
 - name: Ask the standby, and refuse a promotion that cannot work
-  ansible.builtin.import_tasks: promote/ask_and_refuse.yml
-  vars:
-    _sso_only_checks_promotion: true
+  holdfast.sso._promotion_plan:
+    only_check: true
+  become: true
+  run_once: true
+  delegate_to: "{{ _sso_candidate }}"
 
 - name: Store the promotion, and notify people
   run_once: true

@@ -1,33 +1,31 @@
 ---
 # The enrolment changes last, so that the next run comes here again after an interruption.
 - name: Prove that the backup has the whole keyring, before anything changes
-  ansible.builtin.include_tasks: restore/on_host.yml
-  vars:
-    _sso_restore_to: "{{ _sso_candidate }}"
-    _sso_only_checks_backup: true
-  when: _sso_promotion.needs_restore and (_sso_promotion.needs_restart or ansible_check_mode)
+  holdfast.sso._restore:
+    backup: "{{ _sso_promotion.backup }}"
+    only_check: true
+  when:
+    - _sso_promotion.needs_restore
+    - _sso_promotion.needs_restart or ansible_check_mode
 
 - name: Restart ssod as a standby
   ansible.builtin.include_role:
     name: holdfast.sso.server
     tasks_from: standby/main
-    apply:
-      any_errors_fatal: true
   vars:
     _sso_relies_on_master: "{{ _sso_promotion.has_working_master }}"
-  when: _sso_promotion.needs_restart and inventory_hostname == _sso_candidate
+  when: _sso_promotion.needs_restart
 
 - name: Give the new standby the keyring, a key for snapshots and its enrolment
   when: not ansible_check_mode
   block:
     # If the server has its keyring already, this only proves the passphrase for the key for snapshots.
     - name: Restore the backup
-      ansible.builtin.include_tasks: restore/on_host.yml
-      vars:
-        _sso_restore_to: "{{ _sso_candidate }}"
-        _sso_is_restore_optional: "{{ not _sso_promotion.needs_restore }}"
-        _sso_makes_snapshot_key: true
-      when: not _sso_promotion.has_working_master and _sso_chosen_backup.exists and not _sso_chosen_backup.openers.error
+      holdfast.sso._restore:
+        backup: "{{ _sso_promotion.backup }}"
+        is_optional: "{{ not _sso_promotion.needs_restore }}"
+        make_snapshot_key: true
+      when: not _sso_promotion.has_working_master
 
     - name: Copy the master's key for snapshots
       ansible.builtin.import_tasks: snapshot_key.yml
@@ -39,4 +37,4 @@
       when: _sso_promotion.has_working_master
 
     - name: Enrol the server as a standby
-      ansible.builtin.import_tasks: promote/enrol.yml
+      holdfast.sso._standby_enrolment:

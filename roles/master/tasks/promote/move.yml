@@ -1,8 +1,6 @@
 ---
 # The cluster gets a preference for the new master. The preference is removed after the move, so that it does not affect the next failover.
 - name: Let the cluster promote the new master
-  delegate_to: "{{ _sso_candidate }}"
-  run_once: true
   when: not (ansible_check_mode or _sso_promotion.is_done)
   vars:
     # The preference expires by itself, in case this run is interrupted and cannot remove it.
@@ -18,9 +16,8 @@
     - name: Check that the new master acts
       holdfast.sso.server_info:
         caller: "{{ _sso_candidate_operator }}"
-      become: true
       register: __sso_after_move
-      until: (__sso_after_move.server | default({})).mastership | default('') == 'active'
+      until: __sso_after_move.server.mastership | default('') == 'active'
       retries: 10
       delay: 1
   rescue:
@@ -47,6 +44,4 @@
     xml: "{{ lookup('ansible.builtin.template', 'preference.xml.j2') }}"
     state: absent
     wait: 0
-  delegate_to: "{{ _sso_candidate }}"
-  run_once: true
-  when: _sso_promotion.is_done and 'moving' in __sso_cluster_member.member.obstacles | default([]) | map(attribute='kind')
+  when: _sso_promotion.is_done and _sso_promotion.cluster.is_moving

@@ -6,13 +6,14 @@
 
 from __future__ import annotations
 
+import signal
 import types
 import typing as t
 
 import pytest
 from ansible.errors import AnsibleConnectionFailure
 from ansible_collections.holdfast.sso.plugins.action.server_info import add_slowness_warning
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import ask_patiently, ssh_timeout, task_timeout
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import ask_patiently, ssh_timeout, task_timeout, time_limit
 
 HOSTVARS = {"m1": {"ansible_timeout": 7}, "m2.example.org": {"ansible_ssh_timeout": "90", "ansible_timeout": 7}}
 # What OpenSSH and Ansible say.
@@ -110,3 +111,11 @@ def test_slow_answer_warns_with_the_measured_time() -> None:
     assert add_slowness_warning(answer, 16.2)["warnings"] == ["m1 is slow: it has answered after 16 s"]
     assert add_slowness_warning(answer, 6) == answer
     assert "warnings" not in add_slowness_warning(answer | {"everywhere": {"servers": []}}, 16.2)
+
+
+@pytest.mark.medium
+def test_host_that_never_answers_counts_as_unreachable() -> None:
+    handler = signal.getsignal(signal.SIGALRM)
+    with pytest.raises(AnsibleConnectionFailure, match="no answer within 1 s"), time_limit(1):
+        signal.pause()
+    assert signal.getsignal(signal.SIGALRM) is handler

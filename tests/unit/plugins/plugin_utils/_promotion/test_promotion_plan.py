@@ -10,7 +10,8 @@ import dataclasses
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.plan import Answers, list_refusals, plan_promotion
+from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.plan import list_refusals, must_test_activation, plan_promotion
+from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.checks import PromotionPreflight
 from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.report import Promotion, make_report
 
 Fields = dict[str, t.Any]
@@ -29,33 +30,38 @@ def answer(*, master: str = "m1", confirmed: int = 60, rollback: Fields | None =
     }
 
 
-def plan(info: Fields, *, check_mode: bool = False, only_checks: bool = False, **request: t.Any) -> Fields:
-    return plan_promotion(request={"host": "m2", "groups": GROUPS, "info": info, **request}, hostvars={}, check_mode=check_mode, only_checks=only_checks)
+def preflight(info: Fields, **request: t.Any) -> PromotionPreflight:
+    return PromotionPreflight(**{"host": "m2", "groups": GROUPS, "info": info, **request})
 
 
-TEST, BACKUP = "test_activation", "choose_backup"
+STEPS = ("becomes_standby", "stays_standby", "restores_backup", "is_cluster", "steps_down")
+# Each case has its steps, and whether the activation is tested first.
 PLANS = {
-    "the master is lost": (plan(answer()), [], []),
-    "the master acts": (plan(answer(confirmed=1)), [TEST], []),
-    "check mode": (plan(answer(), check_mode=True), [TEST], []),
-    "a person must confirm": (plan(answer(), only_checks=True), [TEST], []),
-    "there is another reason to refuse": (plan(answer(), expected_epoch=2), [TEST], []),
-    "no answer": (plan({"msg": "no route"}), [], []),
-    "it is the master already": (plan(answer(master="m2", mastership="active")), [], []),
-    "no secret": (plan(answer(held_key_ids=[])), [BACKUP, TEST], ["restore_secret"]),
-    "a rollback": (plan(answer(rollback={"missing_key_ids": ["k0"]})), [BACKUP, TEST], ["restore_missing"]),
-    "a plain server": (plan(answer(name="s1", **PLAIN), host="s1"), ["ask_peers", BACKUP, TEST], ["make_standby"]),
-    "a standby that is listed as a plain server": (plan(answer(name="s1"), host="s1"), [TEST], ["keep_standby"]),
-    "a cluster": (plan(answer(confirmed=1), topology="cluster"), ["ask_cluster"], ["move"]),
-    "a member without the secret": (plan(answer(held_key_ids=[]), topology="cluster"), [BACKUP, "ask_cluster", TEST], ["restore_secret", "move"]),
+    "the master is lost": (preflight(answer()), [], False),
+    "the master acts": (preflight(answer(confirmed=1)), ["steps_down"], True),
+    "there is another reason to refuse": (preflight(answer(), expected_epoch=2), [], True),
+    "no answer": (preflight({"msg": "no route"}), [], False),
+    "it is the master already": (preflight(answer(master="m2", mastership="active")), [], False),
+    "no secret": (preflight(answer(held_key_ids=[])), ["restores_backup"], True),
+    "a rollback": (preflight(answer(rollback={"missing_key_ids": ["k0"]})), ["restores_backup"], True),
+    "a plain server": (preflight(answer(name="s1", **PLAIN), host="s1"), ["becomes_standby"], True),
+    "a standby that is listed as a plain server": (preflight(answer(name="s1"), host="s1"), ["stays_standby"], True),
+    "a cluster": (preflight(answer(confirmed=1), topology="cluster"), ["is_cluster"], False),
+    "a member without the secret": (preflight(answer(held_key_ids=[]), topology="cluster"), ["restores_backup", "is_cluster"], True),
 }
+USUAL = plan_promotion(preflight(answer()), check_mode=False)
 
 
 @pytest.mark.parametrize("case", PLANS)
 def test_activation_is_tested_unless_it_is_the_first_change(case: str) -> None:
-    found, questions, preparations = PLANS[case]
-    assert (found["questions"], found["preparations"]) == (questions, preparations)
-    assert found["steps_down"] is (case == "the master acts")
+    promotion, steps, is_tested = PLANS[case]
+    plan = plan_promotion(promotion, check_mode=False)
+    assert ([each for each in STEPS if getattr(plan, each)], must_test_activation(promotion, plan, activates=True)) == (steps, is_tested)
+    assert plan.needs_preparation is bool(set(steps) - {"steps_down"})
+
+
+def test_activation_is_tested_if_none_follows() -> None:
+    assert must_test_activation(preflight(answer()), USUAL, activates=False)
 
 
 def selftest(*, master: str = "m2", proved: bool = True, **more: t.Any) -> Fields:
@@ -66,8 +72,8 @@ def selftest(*, master: str = "m2", proved: bool = True, **more: t.Any) -> Field
 def report(**changes: t.Any) -> Fields:
     distribution = {"distribution": {"key_id": "k1", "servers": [{"name": "m2", "key_id": "k1"}]}}
     run = Promotion(
-        host="m2", variables={}, environment="prod", servers=GROUPS["sso_servers"], plan=plan(answer()), began=0, ended=2.5, check_mode=False,
-        has_named_backup=False, backup={}, info=answer(), restore={}, step_down={}, activation={"master": {"epoch": 4}},
+        variables={}, environment="prod", servers=GROUPS["sso_servers"], plan=USUAL, began=0, ended=2.5, check_mode=False,
+        has_named_backup=False, backup={}, restore={}, step_down={}, activation={"master": {"epoch": 4}},
         distribution=distribution, selftest=selftest(), master_state={},
     )  # fmt: skip
     return make_report(dataclasses.replace(run, **changes))
@@ -100,9 +106,7 @@ def test_misspelled_host_is_refused_although_ansible_has_no_default_for_it() -> 
         def get(self, name: str, _default: object = None) -> t.NoReturn:
             raise KeyError(name)
 
-    request = {"host": "m33", "groups": GROUPS, "info": {}}
-    assert plan_promotion(request=request, hostvars=HostVars(), check_mode=False, only_checks=False)["questions"] == []
-    (reason,) = list_refusals(Answers(request=request, hostvars=HostVars(), dry_run={}, cluster_state={}, cluster_member={}, backup={}, backup_dir=""))
+    (reason,) = list_refusals(preflight({}, host="m33", hostvars=HostVars()), {}, "")
     assert "m1, m2, s1" in reason
 
 

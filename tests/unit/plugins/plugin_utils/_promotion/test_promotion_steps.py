@@ -6,10 +6,18 @@
 
 from __future__ import annotations
 
+import dataclasses
 import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion import steps
+from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.checks import PromotionPreflight
+from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.plan import PromotionPlan, plan_promotion
+
+
+def plan_with(**changes: t.Any) -> PromotionPlan:
+    """By default, s1 replaces the lost master m1."""
+    return dataclasses.replace(plan_promotion(PromotionPreflight("s1", {"sso_standbys": ["s1"]}, info()), check_mode=False), **changes)
 
 
 def info(master: str | None = "m1", epoch: int = 3, *, signed: bool | None = True, removed: bool = False) -> dict[str, t.Any]:
@@ -56,13 +64,12 @@ def test_activation_expects_no_epoch_of_another_new_master(step_down: dict[str, 
     ("found", "last"), [(info("m2", 5), "m2 has just become the master"), (info(None, 4), "-e sso_new_master=m1"), (info(), "disk full"), ({}, "disk full")]
 )
 def test_failed_activation_says_who_the_master_is(found: dict[str, t.Any], last: str) -> None:
-    assert last in steps.activation_errors(host="s1", plan={"epoch": 3, "old_master": "m1"}, activation={"msg": "disk full"}, info=found)[-1]
+    assert last in steps.activation_errors(plan=plan_with(), activation={"msg": "disk full"}, info=found)[-1]
 
 
 @pytest.mark.parametrize("found", [{}, {"environment": None}], ids=["ssod does not answer", "the database does not answer"])
 def test_failed_activation_after_a_step_down_warns_that_nobody_may_be_the_master(found: dict[str, t.Any]) -> None:
-    plan = {"epoch": 3, "old_master": "m1", "steps_down": True}
-    assert "m1 may have stepped down" in steps.activation_errors(host="s1", plan=plan, activation={"msg": "no database"}, info=found)[-1]
+    assert "m1 may have stepped down" in steps.activation_errors(plan=plan_with(steps_down=True), activation={"msg": "no database"}, info=found)[-1]
 
 
 @pytest.mark.parametrize(
@@ -77,8 +84,7 @@ def test_failed_activation_after_a_step_down_warns_that_nobody_may_be_the_master
 )
 def test_distribution_leaves_out_only_a_lost_master(plan: dict[str, bool], step_down: dict[str, t.Any], rollback: object, servers: list[str]) -> None:
     found = {"servers": [{"name": "m1"}, {"name": "s1"}], "rollback": rollback}
-    plan = {"is_done": False, "is_cluster": False, "other_master": "m1", **plan}
-    assert steps.servers_to_wait_for(plan=plan, info=found, step_down=step_down) == servers
+    assert steps.servers_to_wait_for(plan=plan_with(info=found, **plan), step_down=step_down) == servers
 
 
 @pytest.mark.parametrize(
@@ -87,18 +93,16 @@ def test_distribution_leaves_out_only_a_lost_master(plan: dict[str, bool], step_
         ({}, "and nothing was changed", True),
         ({}, "but the database already names it as the master", False),
         ({"steps_down": True}, "and nothing was changed", False),
-        ({"preparations": ["restore_secret"]}, "and nothing was changed", False),
+        ({"needs_preparation": True}, "and nothing was changed", False),
     ],
 )
 def test_refused_activation_claims_no_change_only_if_it_was_the_first_step(plan: dict[str, t.Any], effect: str, is_unchanged: bool) -> None:
-    plan = {"is_done": False, "is_cluster": False, "preparations": [], "steps_down": False, **plan}
     activation = {"problem": "activation-refused", "msg": f"s1 cannot become the master, {effect}"}
-    assert ("nothing was changed" in steps.describe_failed_activation(host="s1", plan=plan, activation=activation)) is is_unchanged
+    assert ("nothing was changed" in steps.describe_failed_activation(plan=plan_with(**plan), activation=activation)) is is_unchanged
 
 
 def test_operator_without_the_role_has_changed_nothing() -> None:
-    plan = {"is_done": False, "is_cluster": False, "preparations": [], "steps_down": False}
-    assert "nothing was changed" in steps.describe_failed_activation(host="s1", plan=plan, activation={"problem": "forbidden", "msg": "no role"})
+    assert "nothing was changed" in steps.describe_failed_activation(plan=plan_with(), activation={"problem": "forbidden", "msg": "no role"})
 
 
 def test_run_fails_if_its_master_was_replaced_before_its_end() -> None:
@@ -111,5 +115,5 @@ def test_run_fails_for_a_server_that_runs_and_cannot_reach_the_former_plain_serv
         "servers": [{"name": name, "epoch": epoch, "standing": "detached"} for name, epoch in epochs.items()],
         "everywhere": {"servers": [{"name": name, "answers": False} for name in epochs]},
     }
-    (error,) = steps.cut_off_errors(host="s1", plan={"was_plain": True, "old_master": "m1"}, info=found)
+    (error,) = steps.cut_off_errors(plan=plan_with(becomes_standby=True), info=found)
     assert error.startswith("s2: ")
