@@ -35,9 +35,9 @@ EMPTY_TEXT_VARIABLES = {"sso_alert_runbooks", "sso_backup_passphrase_file", "sso
 SECONDS_PER_DAY = 86400  # seconds
 DAYS_PER_CENTURY = 36500  # days
 PORT_RANGE = (1, 65535)
-# Variables that only a playbook or a lookup reads.
+# Variables that only a playbook or a lookup reads, and the result of the entry point `find`.
 NON_ROLE_VARIABLES = {
-    *("sso_drill_host", "sso_mock_values", "sso_store_host", "sso_strict", "sso_target"),
+    *("sso_active_master", "sso_drill_host", "sso_mock_values", "sso_store_host", "sso_strict", "sso_target"),
     *(f"sso_lookup_{each}" for each in ("ca", "certificate", "key", "servers", "socket")),
 }
 # One playbook uses each of these entry points. In all others, a variable with such a name may be the user's own.

@@ -106,7 +106,7 @@ host:
   description:
     - The host's C(platform), C(closed_ports), C(addresses), C(parts), C(postgresql) clusters, C(files), C(builds), C(current) build, C(accounts),
       C(rights_check), C(may_become_master), C(sealing), C(unit), C(ledger), C(has_audit_log), C(has_key), C(database),
-      C(restore_note) and C(cluster_members).
+      C(admitted_servers), C(restore_note) and C(cluster_members).
   returned: success
   type: dict
 server:
@@ -169,6 +169,7 @@ def main() -> None:
             *environment.find_server_parts(ledger, database),
             *(environment.find_postgresql_parts(shell, clusters) if params["is_database_host"] else []),
         ],
+        "admitted_servers": environment.list_admitted_servers(clusters),
         "addresses": read_configured_addresses(),
         "ledger": ledger,
         "has_audit_log": os.path.exists(host_state.AUDIT_LOG),

@@ -71,17 +71,26 @@ seealso:
 """
 
 EXAMPLES = r"""
-# Run these tasks on the master. /root/backup-passphrase has one line and the mode 0600. Keep a copy of it on another host.
+# /root/backup-passphrase on the master has one line and the mode 0600. Keep a copy of it on another host.
+- name: Find the active master
+  ansible.builtin.import_role:
+    name: holdfast.sso.master
+    tasks_from: find
+
 - name: The environment has a master secret
   holdfast.sso.master_secret:
     state: present
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 
 - name: There is a next secret, if the current one is older than a year
   holdfast.sso.master_secret:
     state: prepared
     max_age: 365
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 
 - name: The master has a directory for backups
   ansible.builtin.file:
@@ -89,6 +98,8 @@ EXAMPLES = r"""
     state: directory
     mode: "0700"
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 
 - name: Every secret has a verified backup, because none is used without one
   holdfast.sso.master_secret_backup:
@@ -96,11 +107,15 @@ EXAMPLES = r"""
     passphrase_file: /root/backup-passphrase
     reminder: "the envelope in the safe, building 2"
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 
 - name: The next secret is the current one, if there is one
   holdfast.sso.master_secret:
     state: rotated
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 """
 
 RETURN = r"""

@@ -99,13 +99,20 @@ seealso:
 """
 
 EXAMPLES = r"""
-# Run these tasks on the master. /root/backup-passphrase has one line and the mode 0600. Keep a copy of it on another host.
+# /root/backup-passphrase on the master has one line and the mode 0600. Keep a copy of it on another host.
+- name: Find the active master
+  ansible.builtin.import_role:
+    name: holdfast.sso.master
+    tasks_from: find
+
 - name: The master has a directory for backups
   ansible.builtin.file:
     path: /var/lib/sso-backup
     state: directory
     mode: "0700"
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 
 - name: The master secret has a verified backup
   holdfast.sso.master_secret_backup:
@@ -113,6 +120,8 @@ EXAMPLES = r"""
     passphrase_file: /root/backup-passphrase
     reminder: "the envelope in the safe, building 2"
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 
 - name: The master secret has a second backup that the two recovery officers can open
   holdfast.sso.master_secret_backup:
@@ -121,6 +130,8 @@ EXAMPLES = r"""
       - age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p
       - age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 """
 
 RETURN = r"""

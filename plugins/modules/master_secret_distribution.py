@@ -43,16 +43,24 @@ seealso:
 """
 
 EXAMPLES = r"""
-# Run these tasks on the master.
+- name: Find the active master
+  ansible.builtin.import_role:
+    name: holdfast.sso.master
+    tasks_from: find
+
 - name: Every enrolled server holds the current master secret
   holdfast.sso.master_secret_distribution:
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 
 - name: The servers of the inventory hold the current master secret
   holdfast.sso.master_secret_distribution:
     servers: "{{ groups['sso_servers'] }}"
     timeout: 30
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 """
 
 RETURN = r"""

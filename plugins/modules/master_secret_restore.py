@@ -69,12 +69,19 @@ seealso:
 """
 
 EXAMPLES = r"""
-# Run these tasks on a standby or on the master. First copy the backup and its passphrase to that host, with the mode 0600.
+# This works on a standby too. First copy the backup and its passphrase to the server, with the mode 0600.
+- name: Find the active master
+  ansible.builtin.import_role:
+    name: holdfast.sso.master
+    tasks_from: find
+
 - name: Check whether the backup would be accepted
   holdfast.sso.master_secret_restore:
     path: /var/lib/sso-backup/master-secret.age
     passphrase_file: /root/backup-passphrase
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
   check_mode: true
 
 - name: This server holds the master secret
@@ -82,6 +89,8 @@ EXAMPLES = r"""
     path: /var/lib/sso-backup/master-secret.age
     passphrase_file: /root/backup-passphrase
   become: true
+  delegate_to: "{{ sso_active_master }}"
+  run_once: true
 """
 
 RETURN = r"""

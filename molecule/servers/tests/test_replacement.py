@@ -21,8 +21,8 @@ def _only_m2_restarts(unrestarted_servers: list[str]) -> None:
 
 
 def add_server(env: Environment, name: str, *options: str, check: bool = True) -> Run:
-    """Run add_server.yml with an inventory in which the name m2 belongs to the host s2, and the name m3 to the old m2."""
-    hosts = {"m2": {"ansible_host": env.address("s2")}} | ({"m3": {"ansible_host": env.address("m2")}} if name == "m3" else {})
+    """Run add_server.yml with an inventory in which the name m2 belongs to the host s2, and any other name to the old m2."""
+    hosts = {"m2": {"ansible_host": env.address("s2")}} | ({name: {"ansible_host": env.address("m2")}} if name != "m2" else {})
     inventory = env.state / "replaced.json"
     inventory.write_text(json.dumps({"sso_servers": {"hosts": hosts}}), encoding="utf-8")
     with env.using(inventories=[*env.inventories, inventory]):
@@ -87,8 +87,8 @@ def test_old_host_comes_back_and_is_refused(env: Environment, request_keyring: C
 
 
 def test_old_host_joins_again_under_another_name(env: Environment) -> None:
-    add_server(env, "m3", "--check")
+    add_server(env, "tag_Name_sso", "--check")
     assert reports_removal(env, "m2")
-    add_server(env, "m3")
-    assert env.server("m2")["name"] == "m3"
+    add_server(env, "tag_Name_sso")
+    assert env.server("m2")["name"] == "tag_Name_sso"
     env.wait_until_healthy(["m1", "m2", "s1", "s2"])

@@ -5,9 +5,12 @@ from __future__ import annotations
 import signal
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from pathlib import Path
 
 import pytest
+import yaml
 from support.environment import Environment
+from support.hosts import PROJECT
 from support.probes import Probes, Recording, count_lost_values
 from support.report import Report
 from support.waiting import wait_for
@@ -59,6 +62,15 @@ def test_promoted_standby_is_the_master_of_a_newer_epoch(env: Environment, outag
     env.wait_until_healthy(outage.survivors)
     assert env.server(outage.new)["mastership"] == "active"
     assert env.server(outage.new)["epoch"] > outage.epoch
+
+
+def test_own_playbook_finds_the_new_master_while_the_old_one_is_off(env: Environment, outage: Outage, tmp_path: Path) -> None:
+    source = (PROJECT / "plugins/modules/master_secret.py").read_text(encoding="utf-8")
+    tasks = yaml.safe_load(source.split('EXAMPLES = r"""')[1].partition('"""')[0])[:2]
+    (tmp_path / "own.yml").write_text(yaml.safe_dump([{"hosts": outage.survivors[-1], "gather_facts": False, "tasks": tasks}]), encoding="utf-8")
+    last_task = env.run_playbook(tmp_path / "own.yml", "--timeout", "3").output.rpartition("TASK [")[2]
+    assert f"ok: [{outage.survivors[-1]}" in last_task
+    assert outage.new in last_task.splitlines()[1]
 
 
 def test_old_master_returns_as_a_standby(env: Environment, probes: Probes, outage: Outage) -> None:

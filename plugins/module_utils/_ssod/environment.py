@@ -118,6 +118,12 @@ def find_postgresql_parts(shell: Shell, clusters: t.Sequence[PostgresCluster]) -
     return ["postgresql database"] if "t" in answers else [] if "" in answers else ["no postgresql database"]
 
 
+def list_admitted_servers(clusters: t.Sequence[PostgresCluster]) -> list[str]:
+    """The servers whose certificates the role database has let into this host's PostgreSQL."""
+    lines = [line for each in clusters for line in find_lines(f"{each.configuration}/pg_ident.conf", r'\S+ "[^"]+" ssod$')]
+    return [line.split('"')[1] for line in lines]
+
+
 def _has_environment(shell: Shell, cluster: PostgresCluster) -> str:
     def ask(database: str, question: str) -> str:
         psql = [f"{cluster.binaries}/psql", "-XAtq", "--no-password", f"--port={cluster.port}", f"--dbname={database}", f"--command=SELECT {question}"]

@@ -106,7 +106,7 @@ def environment_errors(env: EnvironmentPreflight) -> list[str]:
     errors = [*old_release_errors(states, lost=env.lost, is_restoring=env.restores_database), *_topology_errors(env)]
     if env.restores_database:
         return [*errors, *(_silent_database_errors(env) if env.topology != "database_cluster" else ())]
-    return [*errors, *_environment_membership_errors(env), *new_environment_errors(env.survey), *_host_reachability_errors(env)]
+    return [*errors, *_environment_membership_errors(env), *new_environment_errors(env.survey), *_host_reachability_errors(env), *_limit_errors(env)]
 
 
 def _topology_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
@@ -184,6 +184,17 @@ def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]
     if env.master in unknown:
         otherwise = "" if list_attached(infos=env.server_infos) else ", or promote another server (promote_master.yml -e sso_new_master=HOST)"
         yield f"{env.master} is the master, and not in group sso_servers: add it there{otherwise}"
+
+
+def _limit_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
+    """PostgreSQL admits servers by name. So a new one cannot start while --limit leaves out a host of the database that lacks its name."""
+    new = [name for name, info in env.server_infos.items() if info.get("host", {}).get("rights_check") == "new"]
+    left_out = [each for each in env.others if each["item"] in env.hosts("sso_database") and env.engine == "postgresql"]
+    if unknown := [name for name in new if any(name not in each["host"].get("admitted_servers", ()) for each in left_out)]:
+        yield (
+            f"{_names_with_is_or_are(unknown)} new, and --limit leaves out the group sso_database, which must let a new server in. Add sso_database"
+            f" to --limit, or run add_server.yml -e sso_new_server={unknown[0]}"
+        )
 
 
 def _silent_database_errors(env: EnvironmentPreflight) -> t.Iterator[str]:

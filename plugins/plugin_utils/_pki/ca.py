@@ -196,6 +196,9 @@ def subject_alternative_names(names: t.Iterable[str]) -> list[x509.GeneralName]:
         name = _host_alternative_name(kind, value, keep_case=position == 0) if kind in ("", "DNS", "IP") else _make_alternative_name(kind, value)
         if name not in result:
             result.append(name)
+        # ssod knows a server by its DNS name. But TLS compares a name that looks like an address only with the addresses.
+        if position == 0 and kind == "DNS" and isinstance(address := _host_alternative_name("", value, keep_case=True), x509.IPAddress):
+            result.append(address)
     return result
 
 

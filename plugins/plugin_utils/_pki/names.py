@@ -9,15 +9,15 @@
 import re
 import typing as t
 
-# A DNS name of at most 64 characters. An address does not match.
-_DNS_NAME = re.compile(r"(?=.*[A-Za-z])(?=.{1,64}$)[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?")
+# What ssod allows as a server's name, and what fits into a common name.
+_HOST_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?")
 
 
 def certificate_name_errors(hosts: t.Iterable[str]) -> list[str]:
-    unfit = ", ".join(name for name in hosts if not _DNS_NAME.fullmatch(name))
+    unfit = ", ".join(name for name in hosts if not _HOST_NAME.fullmatch(name))
     if not unfit:
         return []
     return [
-        f"{unfit} would be in a certificate by that name of the inventory. Use DNS names of at most 64 characters, without an underscore, and put"
-        " addresses into ansible_host"
+        f"{unfit} would be in a certificate by that name of the inventory. Use at most 64 letters and digits, with . _ - only inside. Put an"
+        " IPv6 address or a longer name into ansible_host"
     ]

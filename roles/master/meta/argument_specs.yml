@@ -114,6 +114,16 @@ argument_specs:
         description: Seconds in which a server must get a new master secret.
         type: int
         default: 10
+  find:
+    short_description: Find the active master, for your own tasks
+    description:
+      - Sets C(sso_active_master) to its name for all hosts of the play, which need not be servers. It fails if no master is active.
+      - It asks the servers, and skips those that are down. The group C(sso_master) names only the first master.
+    options:
+      sso_operator:
+        description: Unix user who sends the requests of playbooks to C(ssod).
+        type: str
+        default: root
   backup:
     short_description: Make a new backup of the master secret, on the master and on the control node
     description: Makes no new backup if the last verified one is still in its place. C(backup_secret.yml) runs this entry point on all servers.

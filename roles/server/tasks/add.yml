@@ -34,7 +34,7 @@
         heading: the addition was refused, and nothing was changed
         reasons: >-
           {{ '_checks.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(
-               states=_sso_infos.values() | list, servers={sso_new_server: __sso_platform}) }}
+               states=_sso_infos.values() | list, servers={inventory_hostname: __sso_platform}) }}
       when: inventory_hostname == sso_new_server
 
     # Later plays have only the new server, so no other server could test its port.

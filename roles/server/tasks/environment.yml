@@ -14,12 +14,14 @@
   holdfast.sso.host_state:
     read: "{{ _sso_database_to_read | combine({'is_database_host': item in groups['sso_database'] | default([])}) }}"
   delegate_to: "{{ item }}"
-  loop: "{{ [] if 'database' in _sso_found_parts else _sso_other_hosts }}"
+  loop: "{{ _sso_other_databases if 'database' in _sso_found_parts else _sso_other_hosts }}"
   loop_control:
     break_when: "'ledger' in __sso_others.host.parts | default([]) and item not in groups['sso_database'] | default([])"
   vars:
     _sso_host_is: wanted
     _sso_found_parts: "{{ _sso_infos.values() | map(attribute='host.parts', default=[]) | flatten }}"
+    _sso_has_new_host: "{{ 'new' in _sso_infos.values() | map(attribute='host.rights_check', default='') }}"
+    _sso_other_databases: "{{ _sso_other_hosts | intersect(groups['sso_database'] | default([])) if _sso_has_new_host else [] }}"
     _sso_other_hosts: >-
       {{ ['sso_database', 'sso_master', 'sso_standbys', 'sso_cluster', 'sso_servers'] | select('in', groups) | map('extract', groups) | flatten
          | unique | reject('in', ansible_play_hosts_all) }}

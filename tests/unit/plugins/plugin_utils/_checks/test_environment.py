@@ -9,6 +9,7 @@ from __future__ import annotations
 import pathlib
 import typing as t
 
+import pytest
 from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
 
 environment_errors = find_function("_checks.environment.environment_errors")
@@ -175,3 +176,11 @@ def test_only_the_groups_are_checked_if_no_host_was_asked() -> None:
 def test_unreachable_database_host_is_refused() -> None:
     infos = {"m1": server_info("m1"), "db1": {"unreachable": True}}
     assert "db1 does not answer" in only_error(environment_errors(GROUPS, looks=infos, topologies={"m1": "standby_promotion"}))
+
+
+@pytest.mark.parametrize(("admitted", "is_refused"), [(["m1"], True), (["m1", "s1"], False)])
+def test_new_server_needs_the_database_in_the_run_unless_that_admits_it_already(admitted: list[str], is_refused: bool) -> None:
+    groups = {"sso_master": ["m1"], "sso_servers": ["m1", "s1"], "sso_database": ["db1"]}
+    others = [{"item": "db1", "host": {"admitted_servers": admitted}}]
+    errors = environment_errors(groups=groups, looks={"s1": {"host": {"rights_check": "new"}}}, others=others)
+    assert ["add_server.yml -e sso_new_server=s1" in each for each in errors] == [True] * is_refused

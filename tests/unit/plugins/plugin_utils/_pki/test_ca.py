@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import datetime
 import ipaddress
+import pathlib
+import ssl
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import (
@@ -197,3 +199,20 @@ def test_ca_certificate_with_the_wrong_key_is_refused() -> None:
     one, other = ca.generate_private_key_pem(), ca.generate_private_key_pem()
     with pytest.raises(ca.CaError, match="does not match its certificate"):
         ca.load_ca(ca.create_ca_certificate(one, "prod", 10, NOW), other)
+
+
+@pytest.mark.parametrize("name", ["10.0.0.5", "sso_master_1", "tag_Name_sso"])
+def test_tls_accepts_a_server_by_its_name_in_the_inventory(tmp_path: pathlib.Path, name: str) -> None:
+    now, authority_key, key = datetime.datetime.now(datetime.UTC), ca.generate_private_key_pem(), ca.generate_private_key_pem()
+    authority = ca.load_ca(ca.create_ca_certificate(authority_key, "prod", 9, now), authority_key)
+    issued = ca.issue_certificate(authority, ca.create_csr(key), ca.CertificateSpec(name, ca.subject_alternative_names([f"DNS:{name}"]), 9), now)
+    (tmp_path / "server.pem").write_bytes(key + issued.public_bytes(Encoding.PEM))
+    serving = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    serving.load_cert_chain(tmp_path / "server.pem")
+    up, down = ssl.MemoryBIO(), ssl.MemoryBIO()
+    client = ssl.create_default_context(cadata=ca.certificate_to_pem(authority.certificate)).wrap_bio(down, up, server_hostname=name)
+    for side in (client, serving.wrap_bio(up, down, server_side=True)):
+        with pytest.raises(ssl.SSLWantReadError):
+            side.do_handshake()
+    client.do_handshake()
+    assert client.getpeercert()["subjectAltName"][0] == ("DNS", name)

@@ -10,8 +10,8 @@ import dataclasses
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.plan import list_refusals, must_test_activation, plan_promotion
 from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.checks import PromotionPreflight
+from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.plan import list_refusals, must_test_activation, plan_promotion
 from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.report import Promotion, make_report
 
 Fields = dict[str, t.Any]
