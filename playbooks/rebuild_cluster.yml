@@ -19,8 +19,10 @@
   tasks:
     - name: Check which hosts answer, and refuse what cannot work
       ansible.builtin.include_role:
-        name: holdfast.sso.server
-        tasks_from: environment
+        name: holdfast.sso.common
+        tasks_from: check
+      vars:
+        _sso_is_first_play: true
 
 - name: Give up the old cluster
   hosts: sso_cluster

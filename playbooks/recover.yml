@@ -52,7 +52,7 @@
     - name: Install ssod
       ansible.builtin.include_role:
         name: holdfast.sso.server
-        tasks_from: install/main
+        tasks_from: install
       when: not ansible_check_mode
 
 - name: Recover the SSO database
@@ -83,11 +83,14 @@
         tasks_from: recover/read_note
       when: not ansible_check_mode
 
-    - name: Run ssod
+    # The next play enrols the servers, when one of them has the master secret.
+    - name: Configure and run ssod
       ansible.builtin.include_role:
         name: holdfast.sso.server
-      vars:
-        _sso_awaits_restore: true
+        tasks_from: "{{ _sso_server_step }}"
+      loop: [configure, run]
+      loop_control:
+        loop_var: _sso_server_step
       when: not ansible_check_mode
 
 - name: Give the servers their master, the master secret and a new backup

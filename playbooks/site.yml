@@ -16,15 +16,19 @@
   vars_files: vars/connection.yml
   tasks:
     - name: Check which hosts answer, and refuse what cannot work
-      ansible.builtin.include_role:
-        name: holdfast.sso.server
-        tasks_from: environment
+      ansible.builtin.import_role:
+        name: holdfast.sso.common
+        tasks_from: check
+        public: false
+      vars:
+        # A restore and a rebuild run site.yml as one of their later steps.
+        _sso_is_first_play: "{{ not _sso_leaves_clients_out | default(false) }}"
 
     - name: Find the members of the cluster that the inventory lists as something else
       ansible.builtin.group_by:
         key: _sso_former_members
       changed_when: false
-      when: "'sso_cluster' not in group_names and 'agent' in _sso_checked.parts"
+      when: "'sso_cluster' not in group_names and 'agent' in _sso_host.found.parts"
 
 # The role client checks a client again before its own upgrade, because it may be upgraded later than the servers.
 - name: Refuse an upgrade that would stop a delivery
@@ -37,9 +41,7 @@
   tasks:
     - name: Ask no client unless this run upgrades a server
       ansible.builtin.meta: end_play
-      when: >-
-        not '_client.upgrade.is_lenient' | holdfast.sso._decide(
-          builds=groups['sso_servers'] | map('extract', hostvars, ['__sso_info', 'host', 'current']) | select('defined'))
+      when: not _sso_plan.checks_deliveries | default(false)
 
     - name: Refuse an upgrade that would stop a delivery
       ansible.builtin.include_role:
@@ -93,7 +95,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.master
       run_once: true  # every task of this role runs only once
-      when: &some_server_is_configured false in ansible_play_hosts | map('extract', hostvars, '_sso_is_predicting')
 
     - name: Read the state of the servers
       ansible.builtin.import_role:
@@ -103,7 +104,7 @@
       vars:
         _sso_shows_cluster: false  # a later play waits for the members
       run_once: true
-      when: *some_server_is_configured
+      when: __sso_asked.server != ''  # check mode has started no server of a new environment
 
 # If all hosts of a play fail, Ansible ends the run. The servers are here so that the clients and the report still follow.
 - name: Monitor the environment
@@ -134,9 +135,9 @@
         rolespec_validate: false  # the role checks its variables itself, with better messages
       when: >-
         'sso_servers' not in group_names or sso_deliveries | default([]) | holdfast.sso.as_list is truthy
-        or '/etc/systemd/system/holdfast-deliver.service' in __sso_info.host.files | default({})
+        or _sso_host.has_deliveries
 
-- name: Collect what you must know, and the hosts that were left out
+- name: Collect what you must know
   hosts: *environment
   become: true
   strategy: linear
@@ -148,21 +149,6 @@
         name: holdfast.sso.master
         tasks_from: summary
         public: false
-
-    - name: Record the hosts that were left out
-      ansible.builtin.import_role:
-        name: holdfast.sso.server
-        tasks_from: state/report_unreachable
-
-    - name: Record the clients that --limit has kept from a new server
-      ansible.builtin.set_fact:
-        _sso_old_clients_note: >-
-          {{ '_client.servers.describe_old_lists' | holdfast.sso._decide(clients=_sso_left_out, check_mode=ansible_check_mode)
-             if ansible_limit is defined and _sso_left_out and _sso_has_new_server else '' }}
-      vars:
-        _sso_left_out: "{{ groups['sso_clients'] | default([]) | reject('in', query('ansible.builtin.inventory_hostnames', ansible_limit)) }}"
-        _sso_has_new_server: "{{ true in ansible_play_hosts | map('extract', hostvars, '_sso_is_unconfigured') | select('defined') }}"
-      run_once: true
 
 - name: In a cluster topology, check that every member could take over
   ansible.builtin.import_playbook: cluster/check_failover.yml

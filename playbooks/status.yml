@@ -5,6 +5,27 @@
   vars:
     _sso_playbook: status
 
+# Each host goes on by itself. So the wait for a lost host's ssh runs beside the wait for its ssod.
+- name: Ask all hosts at once
+  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
+  become: true
+  strategy: free
+  gather_facts: false
+  vars_files: vars/connection.yml
+  tasks:
+    - name: Read the state of the deliveries
+      ansible.builtin.import_role:
+        name: holdfast.sso.client
+        tasks_from: status
+        public: false
+
+    - name: Ask the first two servers for the state of all servers
+      holdfast.sso._server_status:
+      register: __sso_early_status
+      when:
+        - inventory_hostname in groups['sso_servers'][:2]
+        - __sso_client_deliveries.status is defined
+
 - name: Read the state of the servers
   hosts: sso_servers
   become: true
@@ -16,6 +37,8 @@
       ansible.builtin.include_role:
         name: holdfast.sso.master
         tasks_from: status
+      vars:
+        _sso_has_early_answers: true
       run_once: true  # with hundreds of servers, even skipped tasks take time
 
     - name: Check whether this control node's folder is old
@@ -31,23 +54,6 @@
           {{ (__sso_status.results[-1].everywhere | default({}, true)).servers | default([]) | selectattr('answers')
              | selectattr('mastership', 'eq', 'active') | map(attribute='name') | intersect(groups['sso_servers']) }}
       run_once: true
-
-- name: Read the state of the deliveries
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
-  become: true
-  strategy: linear
-  gather_facts: false
-  vars_files: vars/connection.yml
-  tasks:
-    - name: Read the state of the deliveries
-      ansible.builtin.include_role:
-        name: holdfast.sso.client
-        tasks_from: status
-      vars:
-        # Do not wait again for a server that has not answered the first play.
-        _sso_connection_error: >-
-          {{ __sso_status.results | default([]) | selectattr('item', 'eq', inventory_hostname) | selectattr('reachable', 'defined')
-             | map(attribute='msg') | last | default('') }}
 
 - name: Report, and with sso_strict, fail if something needs attention
   ansible.builtin.import_playbook: guard/report.yml

@@ -15,7 +15,7 @@ from typing import Any
 import yaml
 
 PROJECT = Path(__file__).resolve().parents[1]
-MARKER = "# scripts/reference generates the rest of this file from meta/argument_specs.yml.\n"
+MARKER = "# scripts/reference generates the rest of this file from the argument specifications.\n"
 TABLE = re.compile(r"^<!-- variables: (.*) -->\n(?:\|.*\n)*", re.MULTILINE)
 # Defaults that a role documents, but does not set. They come from another role, or from `| default` in the task that reads them.
 NOT_IN_DEFAULTS = {
@@ -50,10 +50,17 @@ def to_yaml(value: object) -> str:
     return str(value) if is_word else json.dumps(value)
 
 
+def read_shared_options() -> dict[str, Option]:
+    """The variables whose defaults are in the role common. It checks every host against those of a server."""
+    main = yaml.safe_load((PROJECT / "roles/server/meta/argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]["main"]
+    return {**main["options"], "sso_environment": read_options(PROJECT / "roles/server")["sso_environment"]}
+
+
 def render_defaults(role: Path) -> str:
+    options = read_shared_options() if role.name == "common" else read_options(role)
     handwritten = (role / "defaults/main.yml").read_text(encoding="utf-8").partition(MARKER)[0]
-    skipped = {*(yaml.safe_load(handwritten) or {}), *NOT_IN_DEFAULTS.get(role.name, ())}
-    lines = [f"{name}: {to_yaml(option['default'])}\n" for name, option in read_options(role).items() if "default" in option and name not in skipped]
+    skipped = {*(yaml.safe_load(handwritten) or {}), *NOT_IN_DEFAULTS.get(role.name, ()), *(read_shared_options() if role.name == "server" else ())}
+    lines = [f"{name}: {to_yaml(option['default'])}\n" for name, option in options.items() if "default" in option and name not in skipped]
     return handwritten + MARKER + "".join(lines)
 
 

@@ -11,3 +11,5 @@ from ansible_collections.holdfast.sso.plugins.action.server_info import ActionMo
 
 class ActionModule(ServerInfoAction):
     """Has the same options and results as the module."""
+
+    MIN_SECONDS = 120

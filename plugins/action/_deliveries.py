@@ -20,7 +20,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.delivery_act
     list_inventory_servers,
     render_config,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import UNFINISHED_LOGIN, ask_patiently
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import ask_patiently
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.addresses import compare_server_lists
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.yaml_values import variable_typo_warnings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
@@ -28,15 +28,14 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Entry, Host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import document_entry
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.upgrade import is_lenient, list_staying, make_script
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.upgrade import list_staying, make_script
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import is_lenient
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 SPEC = {
     "act": {"type": "str", "choices": ["read", "check_upgrade", "apply", "mock"], "required": True},
     "deliveries": {"type": "list", "elements": "dict"},
     "metrics_directory": {"type": "str", "default": ""},
-    # For `read`: why an earlier task of this run could not connect to the host.
-    "connection_error": {"type": "str", "default": ""},
 }
 VARIABLES = ("sso_deliveries", "sso_client_metrics_directory", "sso_client_group")
 ASK_SERVERS = """file=$(mktemp) || exit
@@ -62,8 +61,6 @@ class ActionModule(DeliveryAction):
             return self._mock_list(options["deliveries"] or [], task_vars or {})
         if options["act"] == "check_upgrade":
             return {"changed": False, "misfits": self._find_misfits(options["deliveries"], task_vars or {})}
-        if options["connection_error"] and not UNFINISHED_LOGIN.search(options["connection_error"]):  # a slow host gets another chance
-            return {"changed": False, "reachable": False, "msg": options["connection_error"]}
         return self._read(task_vars or {}) if options["act"] == "read" else self._apply_list(options, task_vars or {})
 
     def _mock_list(self, entries: list[object], task_vars: dict[str, t.Any]) -> Result:

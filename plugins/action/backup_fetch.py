@@ -15,6 +15,7 @@ from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import ABOUT_SUFFIX, keep_backup, name_to_keep
 from ansible_collections.holdfast.sso.plugins.module_utils._host.files import sha256_hex
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_history import add_new_backups
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
@@ -26,9 +27,17 @@ class ActionModule(ControlNodeAction):
         "backup": {"type": "dict", "required": True},
         "directory": {"type": "path", "required": True},
         "prefix": {"type": "str", "required": True},
+        "history": {"type": "str", "default": ""},
+        "is_new_period": {"type": "bool", "default": False},
     }
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        result = self._fetch(options, files)
+        if result.get("failed") or not options["history"]:
+            return result
+        return result | {"history": add_new_backups(content=options["history"], directory=options["directory"], is_new_period=options["is_new_period"])}
+
+    def _fetch(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         backup = options["backup"]
         if self._task.check_mode and backup["sha256"] is None:
             return {"changed": True, "path": None}

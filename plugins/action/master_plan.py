@@ -31,6 +31,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import (
     master_errors,
     plan_master,
 )
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.advice import list_attached
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 SPEC: dict[str, t.Any] = {
@@ -39,10 +40,6 @@ SPEC: dict[str, t.Any] = {
     "first_master": {"type": "str", "required": True},
     "is_cluster": {"type": "bool", "default": False},
     "must_be_master": {"type": "bool", "default": False},
-    "silent": {"type": "dict", "default": {}},
-    "attached": {"type": "list", "elements": "str", "default": []},
-    "configured": {"type": "list", "elements": "str", "default": []},
-    "backup_files": {"type": "list", "elements": "str", "default": []},
     "predicted_snapshots": {"type": "bool"},
     "backup_dir": {"type": "path", "required": True},
     "passphrase_file": {"type": "path", "required": True},
@@ -52,10 +49,7 @@ SPEC: dict[str, t.Any] = {
     "control_node": {"type": "dict", "default": {}},
     "caller": {"type": "str"},
 }
-RUN_OPTIONS = (
-    *("purpose", "environment", "first_master", "is_cluster", "must_be_master"),
-    *("silent", "attached", "configured", "predicted_snapshots", "backup_files"),
-)
+RUN_OPTIONS = ("purpose", "environment", "first_master", "is_cluster", "must_be_master", "predicted_snapshots")
 # Each purpose is judged as this playbook, unless it is a step of an incident. No rotation works without its backup.
 PLAYBOOKS = {"site": "site", "backup": "backup_secret", "rotate": "rotate_secret", "passphrase": "change_passphrase"}
 REFUSED_STEPS = {
@@ -65,6 +59,18 @@ REFUSED_STEPS = {
     "passphrase": "the passphrase was not changed",
 }
 NO_HISTORY = {"history": "", "history_takers": [], "is_new_period": False, "lacks_newest_backup": False, "notes": []}
+
+
+def _describe_servers(task_vars: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """The fields of MasterRun that come from earlier tasks."""
+    hostvars = {name: task_vars["hostvars"][name] for name in task_vars["ansible_play_hosts_all"]}
+    infos = {name: variables.get("__sso_info") or {} for name, variables in hostvars.items()}
+    return {
+        "silent": {name: info.get("msg", "") for name, info in infos.items() if "server" not in info},
+        "attached": list_attached(infos=infos),
+        "configured": [name for name in task_vars["ansible_play_hosts"] if hostvars[name].get("_sso_install")],
+        "backup_files": [(info.get("environment") or {}).get("backup_file") for info in infos.values()],
+    }
 
 
 class ActionModule(ShellAction):
@@ -84,6 +90,7 @@ class ActionModule(ShellAction):
             play_hosts=task_vars["ansible_play_hosts_all"],
             remaining_hosts=task_vars["ansible_play_hosts"],
             check_mode=self._task.check_mode,
+            **_describe_servers(task_vars),
             **{name: options[name] for name in RUN_OPTIONS},
         )
         backup = read_backup_settings(options)

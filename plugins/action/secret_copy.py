@@ -13,12 +13,10 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.module_utils._host.files import file_mode_error
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_state import MEMORY
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.nested_action import NestedAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
-
-# A new directory below it would lack the sticky bit, which protects Ansible's files from other users.
-MEMORY = "/dev/shm"  # noqa: S108
 
 
 def removal_command(path: str, seconds: int) -> str:

@@ -16,7 +16,6 @@ import typing as t
 from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
-from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import platform_name
 
 BUILDER = pathlib.Path(__file__).resolve().parents[2] / "roles/server/files/wheelhouse"
 
@@ -33,7 +32,7 @@ class ActionModule(ControlNodeAction):
     PATH_OPTIONS = ("cache", "archive")
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
-        platforms = {platform_name(each): each for each in options["platforms"]}
+        platforms = {each["wheelhouse"]: each for each in options["platforms"]}
         common = ["--cache", options["cache"], *(["--client"] if options["for_client"] else [])]
         if options["archive"]:
             wanted = [f"--platform={name}" for name in sorted(platforms)]

@@ -19,6 +19,14 @@ description:
   - Copies the backup and its description, unless the control node has the same files.
   - The task fails if the copy does not have the SHA-256 of the verified backup.
 options:
+  history:
+    description: The history of the backups. If it is given, the task returns it with the new backup.
+    type: str
+    default: ""
+  is_new_period:
+    description: Whether the new backup has another passphrase or other recipients.
+    type: bool
+    default: false
   backup:
     description: What M(holdfast.sso.master_secret_backup) returned on this host.
     type: dict

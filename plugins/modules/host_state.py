@@ -71,13 +71,8 @@ options:
   distribution:
     description: The distribution to assume, as in C(sso_distribution). By default the one in C(/etc/os-release).
     type: str
-  ports:
-    description:
-      - If it is given, the module tests the ports of other hosts that this one needs. Their addresses come from the inventory.
-      - It has this host's C(address), C(port), C(topology), C(engine), C(database_host) and C(database_port).
-    type: dict
   connect:
-    description: The C(host), C(port) and C(protocol) of each port to test. The task derives this from O(ports).
+    description: The C(host), C(port) and C(protocol) of each port to test.
     type: list
     elements: dict
     default: []
@@ -86,9 +81,6 @@ options:
     type: bool
     default: false
     version_added: 0.4.0
-  known:
-    description: An earlier result. If it is given, the task returns it, and does not connect to the host.
-    type: dict
 seealso:
   - module: holdfast.sso.server_info
 """
@@ -122,9 +114,10 @@ from ansible_collections.holdfast.sso.plugins.module_utils._api.client import Ss
 from ansible_collections.holdfast.sso.plugins.module_utils._api.module import SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._api.views import status_view
 from ansible_collections.holdfast.sso.plugins.module_utils._host.ports import probe_ports
+from ansible_collections.holdfast.sso.plugins.module_utils._host.programs import make_shell
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import corosync
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.clusters import find_clusters
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod import environment, host_state
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import environment, host_state, layout
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod.addresses import read_configured_addresses
 
 READ_SPEC: dict[str, t.Any] = {
@@ -141,9 +134,7 @@ READ_SPEC: dict[str, t.Any] = {
 SPEC: dict[str, t.Any] = {
     "read": {"type": "dict", "default": {}, "options": READ_SPEC},
     "distribution": {"type": "str"},
-    "ports": {"type": "dict"},
     "connect": {"type": "list", "elements": "dict", "default": []},
-    "known": {"type": "dict"},
     "may_be_down": {"type": "bool", "default": False},
 }
 
@@ -151,10 +142,7 @@ SPEC: dict[str, t.Any] = {
 def main() -> None:
     module = SsoModule(SPEC)
     params = module.params["read"]
-
-    def shell(command: str) -> str:
-        return str(module.run_command(["sh", "-c", command], expand_user_and_vars=False)[1]).strip()
-
+    shell = make_shell(module)
     try:
         status = status_view(module.api.get("status"))
     except SsodError as error:
@@ -172,7 +160,7 @@ def main() -> None:
         "admitted_servers": environment.list_admitted_servers(clusters),
         "addresses": read_configured_addresses(),
         "ledger": ledger,
-        "has_audit_log": os.path.exists(host_state.AUDIT_LOG),
+        "has_audit_log": os.path.exists(layout.AUDIT_LOG),
         "has_key": os.path.exists("/etc/ssod/tls/server.key"),
         "database": database,
         "restore_note": environment.read_restore_note(),
@@ -182,7 +170,7 @@ def main() -> None:
         **host_state.read_builds(params["root"]),
         "accounts": host_state.read_accounts(params["accounts"]),
         "rights_check": host_state.read_rights_check(),
-        "may_become_master": bool(host_state.find_lines(host_state.CONFIG, r" *may_become_master *= *true")),
+        "may_become_master": bool(host_state.find_lines(layout.CONFIG, r" *may_become_master *= *true")),
         "sealing": host_state.read_sealing(params["pin_file"]),
         "unit": host_state.read_unit(shell, params["fingerprints"]),
     }

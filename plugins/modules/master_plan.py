@@ -40,26 +40,6 @@ options:
     description: Whether to refuse if this host is not the master.
     type: bool
     default: false
-  silent:
-    description: The servers of the play that did not answer at the start of the run, each with the reason.
-    type: dict
-    default: {}
-  attached:
-    description: The servers that were attached to another server as their master at the start of the run.
-    type: list
-    elements: str
-    default: []
-  backup_files:
-    description: What the servers have said about the file of the recorded backup, as C(backup_file) in their status.
-    type: list
-    elements: str
-    default: []
-    version_added: 0.3.0
-  configured:
-    description: The servers on which the role C(server) has run.
-    type: list
-    elements: str
-    default: []
   predicted_snapshots:
     description: Whether this server would make snapshots. Check mode needs this, because it has not written the server's configuration.
     type: bool

@@ -49,17 +49,13 @@ EXAMPLES = r"""
     paths: [/mnt/backup/holdfast]
 """
 
-RETURN = r"""
-needs_restart:
-  description: Whether a directory is read-only for the running C(ssod), because it did not exist when C(ssod) started.
-  returned: success
-  type: bool
-"""
+RETURN = r"""#"""
 
 import os
 import pathlib
 import pwd
 import re
+import shutil
 import stat
 import typing as t
 
@@ -143,7 +139,7 @@ def find_obstacle(path: str, user: str) -> str | None:
 
 def prepare_directory(module: AnsibleModule, path: str) -> tuple[bool, str | None]:
     """Returns whether the directory was or would be changed, and why ssod cannot use it."""
-    user = pwd.getpwnam(module.params["user"])
+    user = module.params["user"]
     unmounted = find_unmounted(module, path)
     if unmounted:
         return False, f"{unmounted} is not mounted: mount it"
@@ -151,25 +147,16 @@ def prepare_directory(module: AnsibleModule, path: str) -> tuple[bool, str | Non
         return False, None
     changed = False
     try:
-        obstacle = find_obstacle(path, user.pw_name)
+        obstacle = find_obstacle(path, user)
         if obstacle or module.check_mode:
             return not obstacle, obstacle
         if not os.path.exists(path):
             os.mkdir(path, 0o700)
             changed = True
-        os.chown(path, user.pw_uid, user.pw_gid)
+        shutil.chown(path, user, pwd.getpwnam(user).pw_gid)
     except OSError as error:
-        return changed, f"{error.strerror}: make it a directory to which the user {user.pw_name} can write"
-    return True, None if is_writable(module, path) else f"the user {user.pw_name} may not enter a directory above it: allow that"
-
-
-def is_read_only_for(process: str, path: str) -> bool:
-    """Whether only the sandbox of this process keeps it from writing there."""
-    try:
-        inside, outside = (os.statvfs(root + os.path.realpath(path)).f_flag & os.ST_RDONLY for root in (f"/proc/{process}/root", ""))
-    except OSError:
-        return False  # there is no such process or directory
-    return bool(inside and not outside)
+        return changed, f"{error.strerror}: make it a directory to which the user {user} can write"
+    return True, None if is_writable(module, path) else f"the user {user} may not enter a directory above it: allow that"
 
 
 def main() -> None:
@@ -178,16 +165,13 @@ def main() -> None:
     for path in module.params["paths"]:
         if (first := by_directory.setdefault(os.path.realpath(path), path)) != path:
             module.fail_json(f"{path} is the same directory as {first}, so one would remove the snapshots of the other: take it out of sso_snapshot_places")
-    process = module.run_command(["systemctl", "show", "--property", "MainPID", "--value", "ssod.service"])[1].strip() or "0"
-    taken, needs_restart = [], False
+    taken = []
     for path in module.params["paths"]:
         changed, problem = prepare_directory(module, path)
         taken += [path] if changed else []
         if problem:
             module.warn(f"ssod on {os.uname().nodename} cannot write snapshots to {path}: {problem}, then run this again")
-        else:
-            needs_restart |= is_read_only_for(process, path if os.path.exists(path) else os.path.dirname(path))
-    module.exit_json(changed=bool(taken), needs_restart=needs_restart, diff={"before": {}, "after": dict.fromkeys(taken, module.params["user"])})
+    module.exit_json(changed=bool(taken), diff={"before": {}, "after": dict.fromkeys(taken, module.params["user"])})
 
 
 if __name__ == "__main__":

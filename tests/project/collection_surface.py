@@ -131,6 +131,8 @@ def _roles() -> Surface:
     for path in (PROJECT / "roles").glob("*/meta/argument_specs.yml"):
         role = path.parents[1]
         defaults = _read(role / "defaults/main.yml")
+        for dependency in _read(role / "meta/main.yml").get("dependencies", ()):
+            defaults |= _read(role.with_name(dependency["role"].rpartition(".")[2]) / "defaults/main.yml")
         interfaces[f"role {role.name}"] = [f"{name} defaults to {value!r}" for name, value in defaults.items() if not _is_expression(value)]
         for entry, documentation in _read(path)["argument_specs"].items():
             interfaces[f"role {role.name} {entry}"] = list(_options(documentation.get("options", {})))

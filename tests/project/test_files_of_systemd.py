@@ -12,11 +12,11 @@ from __future__ import annotations
 import pathlib
 import re
 
-import pytest
 import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import CREDENTIALS_DIRECTORY
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod import layout
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OPENS_A_FILE = re.compile(
@@ -57,7 +57,7 @@ def test_delivered_credentials_are_below_etc() -> None:
 
 
 def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command() -> None:
-    others = {"roles/server/tasks/sealing/try_unit.yml": 1, "roles/cluster/files/sso-cluster-guard": 1}
+    others = {"roles/cluster/files/sso-cluster-guard": 1}
     others["roles/database_cluster/tasks/restart_here.yml"] = 1
     assert count_in_sources(re.compile("systemd-run")) == {"roles/recovery/vars/main.yml": 1, **others}
 
@@ -68,6 +68,5 @@ def test_unit_of_the_recovery_loads_credentials_only_from_run_and_starts_with_a_
     assert command[-1] == "/usr/bin/env"
 
 
-@pytest.mark.parametrize("expression", ["_sso_sealing_keys", "[_sso_sealing_key, _sso_sealing_pin]"])
-def test_ssod_loads_credentials_only_from_etc(expression: str) -> None:
-    assert {str(pathlib.PurePath(path).parent) for path in evaluate("server", expression, sso_sealing_with_key="auto")} == {"/etc/ssod"}
+def test_ssod_loads_credentials_only_from_etc() -> None:
+    assert {str(pathlib.PurePath(path).parent) for path in layout.ALL_SEALING_FILES if path.endswith(".cred")} == {"/etc/ssod"}

@@ -39,9 +39,9 @@ def test_a_new_variable_needs_only_its_declaration(copy: Path) -> None:
     document["argument_specs"]["main"]["options"]["sso_audit_mode"] = {"description": "Mode of C(audit.log).", "type": "str", "default": "0640"}
     specification.write_text(yaml.safe_dump(document, sort_keys=False))
     check = generate(copy, "--check")
-    assert (check.returncode, check.stderr) == (1, f"out of date: {PAGE}, roles/server/defaults/main.yml. Run scripts/reference\n")
+    assert (check.returncode, check.stderr) == (1, f"out of date: {PAGE}, roles/common/defaults/main.yml. Run scripts/reference\n")
     assert generate(copy).returncode == 0
-    assert yaml.safe_load((copy / "roles/server/defaults/main.yml").read_text())["sso_audit_mode"] == "0640"
+    assert yaml.safe_load((copy / "roles/common/defaults/main.yml").read_text())["sso_audit_mode"] == "0640"
     section = (copy / PAGE).read_text().partition("## Audit log")[2].partition("##")[0]
     assert '| `sso_audit_mode` | `"0640"` | Mode of `audit.log`. |' in section
 
@@ -76,6 +76,5 @@ def test_plugins_read_only_private_variables_that_a_role_defines() -> None:
     plays = "".join(path.read_text() for folder in ("roles", "playbooks") for path in (PROJECT / folder).rglob("*.yml"))
     defined = {*re.findall(rf"(?m)^ *({name}):", plays), *re.findall(rf"(?:register|loop_var): ({name})", plays)}
     read = {each for path in PROJECT.glob("plugins/**/*.py") for each in re.findall(rf"""["']({name})["']""", path.read_text())}
-    read.update(yaml.safe_load((PROJECT / "roles/server/vars/main.yml").read_text())["_sso_written"])
-    assert {"__sso_state", "_sso_installation"} <= read
-    assert read - defined == {"_sso_entry"}  # its plugin sets it
+    assert {"__sso_info", "_sso_plan"} <= read
+    assert read - defined == {"_sso_entry", "_sso_host", "_sso_os", "_sso_servers_table"}  # plugins set them

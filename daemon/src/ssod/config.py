@@ -18,7 +18,7 @@ from ssod.core.validation_messages import PORT_PATTERN, explain_validation_error
 from ssod.errors import MSGSPEC_DECODE_ERRORS, ConfigurationRefused, InvalidValue
 
 # Patterns end with \Z, not with `$`, which would allow a line end after the text.
-ServerName = Annotated[str, msgspec.Meta(pattern=r"^[A-Za-z0-9]([A-Za-z0-9.-]{0,251}[A-Za-z0-9])?\Z")]
+ServerName = Annotated[str, msgspec.Meta(pattern=r"^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?\Z")]
 HostPort = Annotated[str, msgspec.Meta(pattern=rf"^(\[[0-9A-Fa-f:.]+\]|[^:\s]+):{PORT_PATTERN}\Z")]
 
 OptionalHostPort = Annotated[str, msgspec.Meta(pattern=rf"^((\[[0-9A-Fa-f:.]+\]|[^:\s]+):{PORT_PATTERN})?\Z")]

@@ -50,6 +50,16 @@ def test_verbose_run_changes_nothing(playbook: str, env: Environment, report: Re
     assert run.changed == 0
 
 
+def test_site_needs_no_package_that_a_minimal_host_lacks(env: Environment) -> None:
+    """The package of sshd depends on procps, so only its program can go."""
+    env.ssh("sso1", "dpkg --purge logrotate && mv /usr/bin/kill /root/kill")
+    try:
+        env.run_playbook("site")
+        env.ssh("sso1", "logrotate --debug /etc/logrotate.d/ssod && systemctl reload ssod")
+    finally:
+        env.ssh("sso1", "mv /root/kill /usr/bin/kill")
+
+
 @pytest.mark.usefixtures("password")
 def test_sample_is_predicted_then_stored_once(env: Environment, sample: Path) -> None:
     application = yaml.safe_load(sample.with_name("sftp-receive-location.yml").read_text(encoding="utf-8"))["port_application"]

@@ -42,7 +42,7 @@ def test_every_host_that_cannot_run_its_roles_is_named_at_once(env: Environment)
 def test_hosts_that_are_set_up_keep_working_after_an_upgrade_to_another_distribution(env: Environment) -> None:
     """The database host has no ssod. It has the packages of Enterprise Linux, so only the check runs there."""
     check = env.state / "check-platform.json"
-    task = {"ansible.builtin.include_role": {"name": "holdfast.sso.server", "tasks_from": "check/platform"}}
+    task = {"ansible.builtin.include_role": {"name": "holdfast.sso.common", "tasks_from": "platform"}}
     check.write_text(json.dumps([{"hosts": "db1", "become": True, "gather_facts": False, "tasks": [task]}]))
     new = "printf 'ID=fedora\\nVERSION_ID=50\\nPRETTY_NAME=Newer\\n' >/run/new && mount --bind /run/new /usr/lib/os-release"
     for host, playbook in (("m2", "site"), ("db1", check)):

@@ -25,7 +25,7 @@ description: [For tests alone.]
 
 
 def _acts_on_unit(task: Any) -> bool:
-    return task.action.rpartition(".")[2] in ("systemd_service", "systemd", "service", "_start_ssod")
+    return task.action.rpartition(".")[2] in ("systemd_service", "systemd", "service", "_ssod_service")
 
 
 class CallbackModule(CallbackBase):

@@ -16,7 +16,8 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.clusters import PostgresCluster, Shell
-from ansible_collections.holdfast.sso.plugins.module_utils._ssod.host_state import CONFIG, find_lines, read_file
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.host_state import find_lines, read_file
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.layout import CONFIG
 
 LEDGER = "/var/lib/ssod/ledger.json"
 RESTORE_NOTE = "/etc/ssod/restore.json"

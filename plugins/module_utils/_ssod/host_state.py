@@ -20,15 +20,18 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields
 from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.clusters import Shell
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.layout import (
+    CONFIG,
+    HASHED_FILES,
+    LISTED_FILES,
+    SEALED_KEYRING,
+    SEALING_DROPIN,
+    SQLITE_DATABASE,
+    TOKEN_SETTINGS,
+)
 
-CONFIG = "/etc/ssod/ssod.toml"
-AUDIT_LOG = "/var/log/ssod/audit.log"
-SEALED_KEYRING = "/var/lib/ssod/keyring.sealed"
-SQLITE_DATABASE = "/var/lib/ssod/sso.db"
 # The resource agent is removed together with the cluster's resources. While it is there, a cluster chooses the master.
 RESOURCE_AGENT = "/usr/lib/ocf/resource.d/holdfast/sso-master"
-PKCS11_SETTINGS = "/etc/ssod/token.toml"
-SEALING_DROPIN = "/etc/systemd/system/ssod.service.d/sealing.conf"
 # systemd has a link here for each unit that runs.
 RUNNING_UNIT = "/run/systemd/units/invocation:{}.service"
 CREDENTIAL_PROBE = "systemd-run --quiet --collect --wait --pipe -p SetCredential=probe:x sh -c 'test -s ${CREDENTIALS_DIRECTORY}/probe || echo lost'"
@@ -90,6 +93,11 @@ def read_builds(root: str) -> Fields:
     }
 
 
+def read_files() -> Fields:
+    """The part of the module host_state's result that has the files of ssod."""
+    return {"files": describe_files(HASHED_FILES, LISTED_FILES)}
+
+
 def read_rights_check() -> str:
     """`on` or `off` as in ssod.toml, or `new` without that file."""
     if not os.path.exists(CONFIG):
@@ -100,7 +108,7 @@ def read_rights_check() -> str:
 def read_sealing(pin_file: str | None) -> Fields:
     return {
         "is_sealed_by_token": bool(find_lines(SEALED_KEYRING, "pkcs11$")),
-        "token_lines": find_lines(PKCS11_SETTINGS, "(token|key) = "),
+        "token_lines": find_lines(TOKEN_SETTINGS, "(token|key) = "),
         "unit_lines": find_lines(SEALING_DROPIN, "(SupplementaryGroups|ReadWritePaths)="),
         "has_pin_file": os.path.exists(pin_file or ""),
     }

@@ -10,8 +10,10 @@ import abc
 import typing as t
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import ask_patiently, task_timeout, time_limit
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import ShellAction, can_switch_pipelining_off
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import Host
 
 Result = dict[str, t.Any]
 
@@ -68,14 +70,16 @@ class HostAction(FirstContactAction):
 
     def run(self, tmp: None = None, task_vars: Result | None = None) -> Result:
         super().run(tmp, task_vars)
-        _unused, options = self.validate_argument_spec(argument_spec=dict(self.SPEC))
         self.variables = task_vars or {}
         self.host = self._task.delegate_to or self.variables["inventory_hostname"]
         self._facts: Result = {}
         self._warnings: list[str] = []
-        result = self.execute(options)
-        kept = {"ansible_facts": self._facts, "warnings": [*self._warnings, *result.get("warnings", ())]}
+        result = self.execute(self.read_options())
+        kept = {"ansible_facts": self._facts | result.get("ansible_facts", {}), "warnings": [*self._warnings, *result.get("warnings", ())]}
         return {"changed": False, **result, **{name: each for name, each in kept.items() if each}}
+
+    def read_options(self) -> Result:
+        return dict(self.validate_argument_spec(argument_spec=dict(self.SPEC))[1])
 
     @abc.abstractmethod
     def execute(self, options: Result) -> Result:
@@ -85,6 +89,17 @@ class HostAction(FirstContactAction):
         """A variable of the task. In a delegated task, it is still that of the play's host."""
         value = self._templar.template(self.variables.get(name))
         return default if value is None else value
+
+    def is_true(self, name: str) -> bool:
+        return bool(boolean(self.variable(name, False), strict=False))
+
+    def read_hosts(self, names: t.Iterable[str]) -> list[Host]:
+        """What the survey has found on these hosts."""
+        return [Host(**self.variables["hostvars"][name]["_sso_host"]) for name in names]
+
+    def read_infos(self, names: t.Iterable[str]) -> dict[str, Result]:
+        """Each host's first answer in this run, also if it has failed."""
+        return {name: self.variables["hostvars"][name].get("__sso_info") or {} for name in names}
 
     def operator_of(self, host: str) -> str:
         return str(self.variables["hostvars"][host].get("sso_operator") or self.variable("sso_operator"))
@@ -113,3 +128,9 @@ class HostAction(FirstContactAction):
         self._facts |= result.pop("ansible_facts", {})
         self._warnings += result.pop("warnings", ())
         return {name: each for name, each in result.items() if name not in ("invocation", "exception") and not name.startswith("_ansible")}
+
+
+class DecidingAction(HostAction):
+    """An action that only reads variables and results, and connects to no host."""
+
+    _requires_connection = False

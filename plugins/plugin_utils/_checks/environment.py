@@ -49,7 +49,8 @@ class EnvironmentPreflight:
     may_be_new: bool = False
     restores_database: bool = False
     lost: t.Sequence[str] = ()
-    others: t.Sequence[ServerInfo] = ()  # the states of hosts that --limit leaves out, each with its name as `item`
+    others: t.Sequence[ServerInfo] = ()  # the states of hosts outside the play, each with its name as `item`
+    configured: t.Sequence[str] = ()  # those of them on which an earlier play has run
 
     def hosts(self, group: str) -> list[str]:
         return list(self.groups.get(group, ()))
@@ -189,7 +190,7 @@ def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]
 def _limit_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
     """PostgreSQL admits servers by name. So a new one cannot start while --limit leaves out a host of the database that lacks its name."""
     new = [name for name, info in env.server_infos.items() if info.get("host", {}).get("rights_check") == "new"]
-    left_out = [each for each in env.others if each["item"] in env.hosts("sso_database") and env.engine == "postgresql"]
+    left_out = [each for each in env.others if each["item"] in set(env.hosts("sso_database")) - set(env.configured) and env.engine == "postgresql"]
     if unknown := [name for name in new if any(name not in each["host"].get("admitted_servers", ()) for each in left_out)]:
         yield (
             f"{_names_with_is_or_are(unknown)} new, and --limit leaves out the group sso_database, which must let a new server in. Add sso_database"

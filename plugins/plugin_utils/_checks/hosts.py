@@ -4,90 +4,69 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides whether this version can work on the hosts."""
+"""Decides whether this version can work on a host, and whether the hosts reach each other."""
 
-import dataclasses
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.ports import closed_ports
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import (
-    HostPlatform,
-    platform_errors,
-    platform_warnings,
-)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import Host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import HostPlatform, platform_errors, platform_warnings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.settings import Settings
 
 Fields = t.Mapping[str, t.Any]
 
 
-@dataclasses.dataclass(frozen=True)
-class Host:
-    """`found` is from the module host_state. A host with one of the `signs_of_set_up` is set up."""
-
-    found: Fields
-    name: str
-    group_names: t.Sequence[str]
-    signs_of_set_up: t.Sequence[str]
-    needs_rclone: bool
-    rclone_programs: t.Sequence[str]
-    installs_prometheus: bool
-    has_selinux_choice: bool
-    engine: str
-    firewalld_zone: str
+def is_set_up(settings: Settings, found: Fields) -> bool:
+    return any(each in found.get("files", {}) for each in settings.signs_of_set_up)
 
 
-def check_host(host: Host) -> dict[str, t.Any]:
-    """What one host records for `collect_problems`."""
-    platform, files = host.found["platform"], host.found.get("files", {})
-    is_set_up = any(each in files for each in host.signs_of_set_up)
-    runs_postgresql = "sso_database" in host.group_names and host.engine == "postgresql"
+def host_errors(settings: Settings, found: Fields, *, lacks_rclone: bool) -> list[str]:
+    """`found` is from the module host_state."""
+    runs_postgresql = "sso_database" in settings.group_names and settings.engine == "postgresql"
     described = HostPlatform(
-        platform=platform,
-        name=host.name,
-        group_names=host.group_names,
-        installs_prometheus=host.installs_prometheus,
-        is_set_up=is_set_up,
-        lacks_rclone=host.needs_rclone and not any(each in files for each in host.rclone_programs),
-        postgresql_versions=[each["version"] for each in host.found.get("postgresql", ())] if runs_postgresql else [],
+        platform=found["platform"],
+        name=settings.name,
+        group_names=settings.group_names,
+        installs_prometheus=settings.monitoring_install,
+        is_set_up=is_set_up(settings, found),
+        lacks_rclone=lacks_rclone,
+        postgresql_versions=[each["version"] for each in found.get("postgresql", ())] if runs_postgresql else [],
     )
-    return {
-        "errors": [*platform_errors(described), *_rights_errors(host)],
-        "warnings": platform_warnings(platform, host.name, host.has_selinux_choice, is_server="sso_servers" in host.group_names, is_set_up=is_set_up),
-        "is_set_up": is_set_up,
-        "parts": host.found["parts"],
-        "closed_ports": host.found.get("closed_ports", []),
-        "has_firewalld": platform.get("has_firewalld", False),
-        "opens_firewalld": platform.get("has_firewalld", False) and host.firewalld_zone != "",
-    }
+    return [*platform_errors(described), *_rights_errors(settings, found)]
 
 
-def _rights_errors(host: Host) -> list[str]:
+def host_warnings(settings: Settings, found: Fields) -> list[str]:
+    has_selinux_choice = settings.manage_selinux is not None
+    return platform_warnings(found["platform"], settings.name, has_selinux_choice, is_server=settings.is_server, is_set_up=is_set_up(settings, found))
+
+
+def _rights_errors(settings: Settings, found: Fields) -> list[str]:
     """This version always checks rights. On a server that did not, it could reject the rows and the certificates that are in use."""
-    if "sso_servers" not in host.group_names or host.found.get("rights_check") != "off":
+    if not settings.is_server or found.get("rights_check") != "off":
         return []
     return [
-        f"/etc/ssod/ssod.toml on {host.name} lacks `check_rights = true`, so its rights may not be signed, and this version would reject them."
+        f"/etc/ssod/ssod.toml on {settings.name} lacks `check_rights = true`, so its rights may not be signed, and this version would reject them."
         " Run the site.yml of release 0.5.0 on all servers first, or switch the check on by hand (docs/operations/signed-rights.md#if-rows-were-never-signed)"
     ]
 
 
-def collect_problems(
-    *,
-    hosts: t.Sequence[str],
-    hostvars: t.Mapping[str, Fields],
-    running_servers: t.Sequence[str] | None = None,
-    database_hosts: t.Sequence[str] = (),
-    topology: str = "",
-    firewalls_are_open: bool = False,
-) -> dict[str, list[str]]:
-    """The `errors` and `warnings` of all hosts. Each has the result of `check_host` in `_sso_checked`.
+class Problems(t.NamedTuple):
+    errors: list[str]
+    warnings: list[str]
 
-    Only the ports of `hosts` must be open. In a play of only servers, those of the `running_servers` and of the database must be. A database
-    cluster works although a member is down.
-    """
-    checks = {name: hostvars[name].get("_sso_checked", {}) for name in hosts}
-    needed = hosts if running_servers is None else [*running_servers, *(database_hosts if topology != "database_cluster" else ())]
-    ports = closed_ports(checks, needed, firewalls_are_open)
-    return {
-        "errors": [*(error for check in checks.values() for error in check.get("errors", ())), *ports["errors"]],
-        "warnings": [*ports["warnings"], *(warning for check in checks.values() for warning in check.get("warnings", ()))],
+
+def collect_problems(hosts: t.Sequence[Host], reachable: t.Sequence[str], *, firewalls_are_open: bool = False) -> Problems:
+    """Those of all hosts. Only the ports of the `reachable` ones must be open."""
+    checks = {
+        host.name: {
+            "closed_ports": host.found.get("closed_ports", ()),
+            "is_set_up": host.is_set_up,
+            "opens_firewalld": host.opens_firewalld,
+            "has_firewalld": host.found.get("platform", {}).get("has_firewalld", False),
+        }
+        for host in hosts
     }
+    ports = closed_ports(checks, reachable, firewalls_are_open)
+    return Problems(
+        [*(each for host in hosts for each in host.errors), *ports["errors"]], [*ports["warnings"], *(each for host in hosts for each in host.warnings)]
+    )

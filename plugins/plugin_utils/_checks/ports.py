@@ -35,7 +35,7 @@ class Probe(t.TypedDict):
 
 @dataclasses.dataclass(frozen=True)
 class Source:
-    """The host that connects, with its own variables. The option `ports` of the module host_state describes them."""
+    """The host that connects, with its own variables."""
 
     name: str
     groups: Groups

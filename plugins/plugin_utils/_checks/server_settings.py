@@ -6,13 +6,13 @@
 
 """Checks the variables of one SSO server against each other, and derives values from them. It reads nothing on the host."""
 
-import dataclasses
 import os
 import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.durations import parse_duration
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import STANDBY_TOPOLOGY, Groups
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import STANDBY_TOPOLOGY
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.settings import Settings
 
 MIN_PYTHON = (3, 11)
 MAX_OFFLINE_SECONDS = 3650 * 86400
@@ -21,35 +21,6 @@ _HOST_AND_PORT = re.compile(r"(?:\[[0-9A-Fa-f:.]+\]|[^:\s]+):(?P<port>[1-9][0-9]
 _LOOPBACK_AND_PORT = re.compile(r"(?:127[.][0-9.]+|\[::1\]):(?P<port>[1-9][0-9]{0,4})")
 _LOOPBACK = re.compile(r"127[.]|localhost(:|$)|\[?::1(\]|$)")
 _URL_WITH_PASSWORD = re.compile(r"[^:]+://[^/@]*:[^/@]*@")
-
-
-@dataclasses.dataclass(frozen=True)
-class ServerSettings:
-    """A server's platform and variables. Most fields are the variables of the same name, without `sso_`."""
-
-    name: str
-    groups: Groups
-    platform: t.Mapping[str, t.Any]
-    address: str
-    listen: str
-    topology: str = STANDBY_TOPOLOGY
-    promotion: str = "manual"
-    engine: str = "postgresql"
-    database_host: str = ""
-    database_ansible_host: str = ""
-    database_url: str | None = None
-    page_listen: str | None = None
-    local_api_listen: str | None = None
-    sealing_provider: str = "systemd-creds"
-    token_module: str | None = None
-    token_label: str | None = None
-    cache_max_age: str | int = 0
-    rclone_config: str = ""
-    offline_max_age: str | int = 0
-
-    @property
-    def servers(self) -> t.Sequence[str]:
-        return self.groups.get("sso_servers", ())
 
 
 def duration_seconds(duration: str | int) -> int:
@@ -61,20 +32,20 @@ def duration_seconds(duration: str | int) -> int:
     return int(parsed.total_seconds())
 
 
-def _is_duration_up_to(duration: str | int, max_seconds: int) -> bool:
+def is_duration_up_to(duration: str | int, max_seconds: int) -> bool:
     try:
         return duration_seconds(duration) <= max_seconds
     except ValueError, OverflowError:
         return False
 
 
-def server_errors(settings: ServerSettings) -> list[str]:
+def server_errors(settings: Settings, platform: t.Mapping[str, t.Any]) -> list[str]:
     """Every reason why this server cannot run with these variables."""
-    return [*_host_errors(settings), *_address_errors(settings), *_database_errors(settings), *_feature_errors(settings)]
+    return [*_host_errors(settings, platform), *_address_errors(settings), *_database_errors(settings), *_feature_errors(settings)]
 
 
-def _host_errors(settings: ServerSettings) -> t.Iterator[str]:
-    name, platform = settings.name, settings.platform
+def _host_errors(settings: Settings, platform: t.Mapping[str, t.Any]) -> t.Iterator[str]:
+    name = settings.name
     if name not in settings.servers:
         yield f"{name} is not in group sso_servers: add it there, or to sso_master or sso_standbys below it"
     if tuple(map(int, platform["python"].split("."))) < MIN_PYTHON:
@@ -85,7 +56,7 @@ def _host_errors(settings: ServerSettings) -> t.Iterator[str]:
         yield f"Ansible is {platform['user']} on {name}: let it become root (become: true)"
 
 
-def _address_errors(settings: ServerSettings) -> t.Iterator[str]:
+def _address_errors(settings: Settings) -> t.Iterator[str]:
     own = _own_addresses(settings)
     if own:
         yield (
@@ -106,7 +77,7 @@ def _address_errors(settings: ServerSettings) -> t.Iterator[str]:
         yield f"sso_local_api_listen and sso_page_listen are both {page}: use another port for one of them"
 
 
-def _own_addresses(settings: ServerSettings) -> list[str]:
+def _own_addresses(settings: Settings) -> list[str]:
     """Addresses at which other hosts would only reach themselves. With Vagrant or a tunnel, for example, ansible_host is 127.0.0.1."""
     own = [f"sso_address {settings.address}"] if len(settings.servers) > 1 and _LOOPBACK.match(str(settings.address)) else []
     is_elsewhere = settings.engine == "postgresql" and settings.name not in settings.groups.get("sso_database", ())
@@ -121,7 +92,7 @@ def _has_port(pattern: re.Pattern[str], address: object) -> bool:
     return match is not None and int(match["port"]) < 2**16
 
 
-def _database_errors(settings: ServerSettings) -> t.Iterator[str]:
+def _database_errors(settings: Settings) -> t.Iterator[str]:
     engine, url = settings.engine, settings.database_url
     if engine == "sqlite" and len(settings.servers) > 1:
         yield (
@@ -138,7 +109,7 @@ def _database_errors(settings: ServerSettings) -> t.Iterator[str]:
         yield "sso_database_url holds a password: put it into a file on the hosts, and name that in sso_database_password_file"
 
 
-def _feature_errors(settings: ServerSettings) -> t.Iterator[str]:
+def _feature_errors(settings: Settings) -> t.Iterator[str]:
     if settings.promotion != "manual" and settings.topology != STANDBY_TOPOLOGY:
         yield (
             f"sso_promotion is {settings.promotion}, and sso_topology is {settings.topology}: Pacemaker replaces the master there; remove sso_promotion"
@@ -146,9 +117,9 @@ def _feature_errors(settings: ServerSettings) -> t.Iterator[str]:
         )
     if settings.sealing_provider == "pkcs11" and not (os.path.isabs(str(settings.token_module or "")) and settings.token_label):
         yield "sso_sealing_provider is pkcs11: name the token's library in sso_sealing_token_module, and its label in sso_sealing_token_label"
-    if not _is_duration_up_to(settings.cache_max_age, MAX_CACHE_SECONDS):
+    if not is_duration_up_to(settings.cache_max_age, MAX_CACHE_SECONDS):
         yield f"sso_sealed_cache_max_age is {settings.cache_max_age}: write 0 or a time of up to 90 days, such as 8h or 2d"
-    if not _is_duration_up_to(settings.offline_max_age, MAX_OFFLINE_SECONDS):
+    if not is_duration_up_to(settings.offline_max_age, MAX_OFFLINE_SECONDS):
         yield f"sso_offline_max_age is {settings.offline_max_age}: write 0 or a time of up to 3650 days, such as 12h or 30d"
     if settings.rclone_config and not os.path.isfile(settings.rclone_config):
         yield (

@@ -14,7 +14,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries im
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import HostPlatform, platform_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._server.plan import platform_name
 
 
 @dataclasses.dataclass(frozen=True)
@@ -47,12 +46,6 @@ def check_client(client: Client) -> dict[str, t.Any]:
     if client.name not in client.groups.get("sso_servers", ()):
         errors += _host_errors(client)
     return {"errors": errors, "deliveries": deliveries}
-
-
-def has_build(*, host: t.Mapping[str, t.Any], wheelhouses: t.Mapping[str, t.Mapping[str, str]]) -> bool:
-    """Whether the installation of ssoctl has no work. `host` is from the module host_state."""
-    wheels = wheelhouses[platform_name(host["platform"])]
-    return host["current"] == wheels["directory"] and host["builds"].get(host["current"]) == wheels["sha256"] and len(host["builds"]) <= 2
 
 
 def find_directories(*, name: str, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], own: t.Mapping[str, str]) -> dict[str, str]:

@@ -12,15 +12,12 @@ The values must stay on the host, which does not have this release yet. So a pro
 import dataclasses
 import json
 import os
-import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import request as paths
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Entry
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.mock import DAEMON_SOURCE, import_templates
 
-# These releases delivered a value that may be misread.
-_LENIENT_BUILD = re.compile(r"0\.[0-5]\.")
 # The modules with the rules, each after those that it imports.
 _RULES = ("errors", "escapes", "formats", "template")
 # It runs with the ssod that the host has. Of an unexpected error, it prints only the type, because the message may quote a value.
@@ -49,11 +46,6 @@ except Exception as error:
     problem = type(error).__name__
 print(json.dumps({"misfits": misfits, "problem": problem}))
 """
-
-
-def is_lenient(*, builds: t.Iterable[str]) -> bool:
-    """Whether one of these directories in /opt/ssod has a release that delivers values which this one refuses."""
-    return any(_LENIENT_BUILD.match(os.path.basename(each)) for each in builds)
 
 
 def list_staying(document: t.Mapping[str, t.Any], listed: t.Sequence[Entry] | None) -> list[Entry]:

@@ -21,7 +21,11 @@ PLAIN_HISTORY_KEEPERS = 3
 
 @dataclasses.dataclass(frozen=True)
 class MasterRun:
-    """The run of a playbook. plugins/modules/master_plan.py describes most fields."""
+    """The run of a playbook. plugins/modules/master_plan.py describes most fields.
+
+    `silent` servers have not answered, each with the reason. The role server has run on the `configured` ones. `attached` follow another
+    server. `backup_files` has what each server says of the recorded backup's file.
+    """
 
     purpose: str
     environment: str

@@ -13,7 +13,7 @@ import typing as t
 
 import yaml
 
-FAMILY_FILES = pathlib.Path(__file__).resolve().parents[3] / "roles/server/vars"
+FAMILY_FILES = pathlib.Path(__file__).resolve().parents[3] / "roles/common/vars"
 
 
 class Platform(t.NamedTuple):
@@ -66,6 +66,10 @@ def describe_platform(found: t.Mapping[str, t.Any], assumed: str = "") -> dict[s
     platform |= {"name": release.get("PRETTY_NAME", "an unknown distribution"), "distribution": distribution, "is_assumed": bool(assumed), "os": variables}
     if variables["python"]:
         platform |= {"python": variables["python"], "python_executable": f"/usr/bin/python{variables['python']}"}
+    if "architecture" in platform:
+        # Hosts with the same `wheelhouse`, such as `3.13 x86_64`, get the same packages.
+        platform["wheelhouse"] = f"{platform['python']} {platform['architecture']}"
+        platform["lacks_python"] = bool(variables["python_packages"]) and platform["python"] not in platform["pythons"]
     return platform
 
 

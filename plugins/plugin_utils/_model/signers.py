@@ -13,22 +13,15 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import
 HostVariables = t.Mapping[str, t.Mapping[str, t.Any]]
 
 
-def possible_signers(servers: t.Sequence[str], hostvars: HostVariables) -> list[str]:
-    """The servers to ask for the keyring, the most promising first. New hosts and hosts that did not answer are left out."""
-
-    def rank(name: str) -> tuple[bool, bool]:
-        is_in_this_run = "_sso_is_unconfigured" in hostvars[name]
-        return not _has_keyring(hostvars[name].get("__sso_info") or {}), not is_in_this_run
-
-    def may_sign(variables: t.Mapping[str, t.Any]) -> bool:
-        return not _is_new(variables) and not (variables.get("__sso_info") or {}).get("unreachable")
-
-    return sorted((name for name in servers if may_sign(hostvars[name])), key=rank)
-
-
-def _is_new(variables: t.Mapping[str, t.Any]) -> bool:
-    """Whether the host has no ssod yet. An earlier playbook of the run may have found it new, and has then set it up."""
-    return bool(variables.get("_sso_is_unconfigured")) and "server" not in (variables.get("__sso_info") or {})
+def rank_signer(state: ServerInfo) -> int:
+    """How likely a server is to sign an enrolment later in the run. 0 means that it has no keyring. `state` is from the module host_state."""
+    server = state.get("server") or {}
+    if server.get("removed") or (server.get("certificate") or {}).get("revoked"):
+        return 0
+    if can_sign(state):
+        return 3
+    # The run may bring its database back, or start its ssod.
+    return 2 if _has_keyring(state) else 1 if "keyring" in state.get("host", {}).get("parts", ()) else 0
 
 
 def can_sign(info: ServerInfo) -> bool:

@@ -25,9 +25,12 @@ class Host:
     has_refused_keys: bool
     renewal_timer: str
     has_crl: bool
+    is_predicted: bool = False  # check mode has not installed the Python that makes the key
 
 
 def certificate_steps(host: Host) -> list[str]:
+    if host.is_predicted:
+        return ["predict"]
     if host.source == "files":
         return ["files"]
     has_ca = os.path.isfile(host.ca_certificate)  # check mode makes none

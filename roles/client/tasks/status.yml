@@ -2,7 +2,6 @@
 - name: Read the state of the deliveries
   holdfast.sso._deliveries:  # noqa: args[module]  its action has other options
     act: read
-    connection_error: "{{ _sso_connection_error | default('') }}"
   # ssh may still have a connection to a host that has lost its power
   timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=60) }}"
   ignore_errors: true  # the report names such a host

@@ -23,4 +23,4 @@ _sso_client_files: "{{ __sso_client_probe.host.files | default({}) }}"
 # In check mode, the host may lack the ssoctl that would check its deliveries.
 _sso_client_is_predicting: >-
   {{ ansible_check_mode
-     and (_sso_client_config not in _sso_client_files or _sso_installed_in is defined and _sso_installed_in | basename not in __sso_client_probe.host.builds) }}
+     and (_sso_client_config not in _sso_client_files or _sso_install.home is defined and _sso_install.home | basename not in __sso_client_probe.host.builds) }}

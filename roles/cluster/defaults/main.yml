@@ -2,7 +2,7 @@
 sso_cluster_name: "{{ sso_environment }}"
 sso_cluster_link_address: "{{ ansible_host | default(inventory_hostname) }}"
 
-# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+# scripts/reference generates the rest of this file from the argument specifications.
 sso_environment: default
 sso_topology: cluster
 sso_cluster_token: 1000

@@ -1,7 +1,7 @@
 ---
 sso_cluster_database_address_resource: "{{ 'sso-database-address' if sso_cluster_database_resource == 'sso-database-clone' else '' }}"
 
-# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+# scripts/reference generates the rest of this file from the argument specifications.
 sso_environment: default
 sso_topology: cluster
 sso_operator: root

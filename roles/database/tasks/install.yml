@@ -1,8 +1,8 @@
 ---
 - name: Refuse a distribution that cannot work
   ansible.builtin.include_role:
-    name: holdfast.sso.server
-    tasks_from: check/platform
+    name: holdfast.sso.common
+    tasks_from: platform
   when: _sso_os is not defined  # site.yml has checked all hosts
 
 - name: Check what this host has

@@ -8,7 +8,7 @@ sso_backup_reminder: >-
      else 'passphrase of environment ' ~ sso_environment ~ ', kept by whoever runs site.yml' }}
 sso_event_directory: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{{ sso_environment }}/events"
 
-# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+# scripts/reference generates the rest of this file from the argument specifications.
 sso_environment: default
 sso_topology: standby_promotion
 sso_cluster_database_resource: sso-database-clone

@@ -7,7 +7,7 @@
   ansible.builtin.import_tasks: gather_state.yml
 
 - name: Find the master
-  ansible.builtin.import_tasks: find_master.yml
+  ansible.builtin.import_tasks: ensure_master.yml
   vars:
     _sso_purpose: passphrase
 

@@ -6,7 +6,6 @@
   become: true
   ignore_unreachable: true
   ignore_errors: true  # the table names servers that do not answer, and later tasks leave them out
-  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   register: __sso_info
   vars:
     _sso_host_is: "{{ _sso_asked_server_is | default('wanted') }}"

@@ -6,10 +6,6 @@
     first_master: "{{ _sso_initial_master }}"
     is_cluster: "{{ _sso_is_cluster }}"
     must_be_master: "{{ _sso_must_be_master | default(false) }}"
-    silent: "{{ dict(_sso_silent | map(attribute='key') | zip(_sso_silent | map(attribute='value.msg', default=''))) }}"
-    attached: "{{ '_model.advice.list_attached' | holdfast.sso._decide(infos=_sso_infos) }}"
-    backup_files: "{{ _sso_server_states | map(attribute='value.environment.backup_file', default='') | select | list }}"
-    configured: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('_sso_installed_in', 'defined') | map(attribute='inventory_hostname') | list }}"
     predicted_snapshots: "{{ _sso_predicted_snapshots }}"
     backup_dir: "{{ _sso_backup_dir }}"
     passphrase_file: "{{ _sso_backup_passphrase_file }}"
@@ -22,8 +18,6 @@
     control_node: "{{ __sso_control_node | default({}) }}"
     caller: "{{ hostvars[_sso_asked_server].sso_operator | default(sso_operator) }}"
   vars:
-    _sso_server_states: "{{ _sso_infos | dict2items }}"
-    _sso_silent: "{{ _sso_server_states | rejectattr('value.server', 'defined') }}"
     _sso_snapshot_server: "{{ _sso_asked_server }}"
   become: true
   delegate_to: "{{ _sso_asked_server }}"

@@ -1,5 +1,6 @@
 ---
 # A promotion runs in an incident. So it gathers no facts, asks nothing, and refuses before it changes anything.
+# plugins/plugin_utils/_promotion/plan.py explains the fields of _sso_promotion.
 - name: Ask the new master, and refuse a promotion that cannot work
   holdfast.sso._promotion_plan:
   become: true

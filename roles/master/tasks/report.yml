@@ -12,13 +12,7 @@
       when: _sso_is_strict
 
     - name: Show the state of the environment
-      holdfast.sso._report:
-        msg: "{{ _sso_final_report.text }}"
-        heading: "{{ _sso_final_report.heading }}"
-        errors: "{{ _sso_final_report.errors }}"
-      vars:
-        _sso_final_report: >-
-          {{ '_reports.final.make_report' | holdfast.sso._decide(
-               groups=groups, hosts=ansible_play_hosts_all, remaining=ansible_play_hosts, hostvars=hostvars,
-               is_site=_sso_reports_site | default(false), is_strict=_sso_is_strict) }}
+      holdfast.sso._final_report:
+        is_site: "{{ _sso_reports_site | default(false) }}"
+        is_strict: "{{ _sso_is_strict }}"
       run_once: true

@@ -7,7 +7,7 @@
   ansible.builtin.import_tasks: gather_state.yml
 
 - name: Find the master
-  ansible.builtin.import_tasks: find_master.yml
+  ansible.builtin.import_tasks: ensure_master.yml
   vars:
     _sso_purpose: rotate
 
@@ -90,7 +90,6 @@
   become: true
   delegate_to: "{{ _sso_current_master }}"
   run_once: true
-  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=_sso_current_master, hostvars=hostvars) }}"
   register: __sso_selftest
   failed_when: false  # the report says how many servers have passed
   when: not ansible_check_mode

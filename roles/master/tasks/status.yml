@@ -11,15 +11,13 @@
   loop_control:
     break_when: __sso_cluster_status.member.resources is defined and __sso_cluster_status.member.is_quorate and __sso_cluster_status.member.has_resources
   run_once: true
-  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=item, hostvars=hostvars, at_least=60) }}"
   failed_when: false  # the next task reports it
   register: __sso_cluster_status
   vars:
     _sso_host_is: optional
 
 - name: Record the state of the servers for the report
-  ansible.builtin.set_fact:
-    _sso_servers_table: "{{ lookup('ansible.builtin.template', 'status.txt.j2') }}"
-  vars:
-    _sso_obstacles: "{{ '_cluster.survey.choose_obstacles' | holdfast.sso._decide(results=__sso_cluster_status.results) }}"
+  holdfast.sso._status_table:
+    servers: "{{ __sso_status.results }}"
+    members: "{{ __sso_cluster_status.results }}"
   run_once: true

@@ -5,8 +5,6 @@
     may_be_down: true
     caller: "{{ sso_operator if 'sso_servers' in group_names else omit }}"
   become: true
-  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
-  ignore_errors: true  # the time limit above would otherwise fail the host
   failed_when: false  # tasks/report.yml reports it, and only servers have an ssod
   register: __sso_health
   vars:

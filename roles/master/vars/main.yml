@@ -27,17 +27,14 @@ _sso_master_operator: "{{ hostvars[_sso_current_master].sso_operator | default(s
 _sso_snapshot_server: "{{ _sso_current_master }}"
 _sso_predicted_snapshots: >-
   {{ hostvars[_sso_snapshot_server].sso_snapshots | default(true) | bool
-     if ansible_check_mode and hostvars[_sso_snapshot_server]._sso_is_predicting | default(true) is false else omit }}
+     if ansible_check_mode and hostvars[_sso_snapshot_server]._sso_install.is_predicted | default(true) is false else omit }}
 
 # Short names for the plan of tasks/plan.yml. In check mode, a new environment has no master yet.
-_sso_current_master: "{{ __sso_master_plan.master }}"
+_sso_current_master: "{{ __sso_master_plan.master | default(none) }}"
 _sso_kept_backup: "{{ __sso_master_plan.kept_backup }}"
 _sso_snapshot_key_takers: "{{ __sso_master_plan.standbys }}"
 _sso_history: "{{ __sso_master_plan.history }}"
 _sso_history_takers: "{{ __sso_master_plan.history_takers }}"
-_sso_history_with_new_backups: >-
-  {{ '_folder.backup_history.add_new_backups' | holdfast.sso._decide(
-       content=__sso_master_plan.history, directory=_sso_backup_dir, is_new_period=__sso_master_plan.is_new_period) }}
 _sso_has_copies: "{{ __sso_master_plan.needs_snapshot_key_copies or _sso_backup_copies | length > 0 }}"
 _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is defined else __sso_master_plan.recipients }}"
 

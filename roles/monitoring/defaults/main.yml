@@ -3,7 +3,7 @@ sso_event_address: "{{ ansible_host | default(inventory_hostname) }}"
 sso_event_directory: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{{ sso_environment }}/events"
 sso_event_user: "{{ lookup('ansible.builtin.env', 'USER') or 'root' }}"
 
-# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+# scripts/reference generates the rest of this file from the argument specifications.
 sso_environment: default
 sso_monitoring_install: true
 sso_monitoring_directory: /etc/prometheus/holdfast

@@ -1,5 +1,5 @@
 ---
-# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+# scripts/reference generates the rest of this file from the argument specifications.
 sso_entry: ""
 sso_apply: ""
 sso_test: ""

@@ -3,7 +3,7 @@ sso_control_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.config/holdfast/{
 sso_pki_dir: "{{ sso_control_dir }}/pki"
 sso_program_dir: "{{ sso_control_dir }}/programs"
 
-# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+# scripts/reference generates the rest of this file from the argument specifications.
 sso_environment: default
 sso_environment_is_new: false
 sso_ca_days: 3650

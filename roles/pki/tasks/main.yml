@@ -21,6 +21,7 @@
 - name: Give this host a certificate of the environment's CA, or your own
   vars:
     _sso_contents:
+      - predict              # only this step, in check mode on a new server
       - files                # only this step, if sso_certificate_source is `files`. If the files are on the host, a timer installs renewed ones
       - renewal_remove       # if the host still has the timer that installs your own certificates
       - replace_refused_key  # if sso_certificate_refused_keys is set
@@ -31,6 +32,7 @@
            source=sso_certificate_source, ca_certificate=_sso_ca_certificate, found=__sso_found.stdout_lines | default([]),
            is_complete=__sso_signed.complete | default(false), has_refused_keys=sso_certificate_refused_keys | holdfast.sso.as_list is truthy,
            key=dict(path=_sso_certificate_key, mode=_sso_certificate_key_mode, owner=sso_certificate_owner | string, group=sso_certificate_group | string),
+           is_predicted=_sso_predicts_certificate | default(false),
            renewal_timer=_sso_renewal_files.timer, has_crl=sso_certificate_takes_crl | bool and _sso_crl_content != '') }}
   ansible.builtin.include_tasks: "{{ _sso_pki_step }}.yml"
   loop: "{{ _sso_contents | select('in', _sso_due) }}"

@@ -6,7 +6,7 @@ sso_backup_passphrase_file: "{{ sso_backup_dir }}/passphrase"
 sso_environment_backup_dir: "{{ sso_backup_dir }}/environment"
 sso_snapshot_rclone_config: "{{ sso_control_dir }}/rclone.conf"
 
-# scripts/reference generates the rest of this file from meta/argument_specs.yml.
+# scripts/reference generates the rest of this file from the argument specifications.
 sso_environment: default
 sso_topology: standby_promotion
 sso_backup_share_files: []

@@ -26,12 +26,9 @@
 - name: Enrol the servers through the first one
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: "{{ _sso_enrolment_step }}"
-  loop: [enrol/find_signer, enrol/elsewhere]
-  loop_control:
-    loop_var: _sso_enrolment_step
+    tasks_from: enrol
   vars:
-    _sso_possible_signers: ["{{ __sso_recovered_environment.environment.master or _sso_recovered_master }}"]
+    _sso_signer: "{{ __sso_recovered_environment.environment.master or _sso_recovered_master }}"
 
 - name: Show the rights that are not signed, and adopt them if that is wanted
   ansible.builtin.include_role:

@@ -9,11 +9,11 @@
 
 - name: Refuse a distribution that cannot work, and closed ports
   ansible.builtin.include_role:
-    name: holdfast.sso.server
-    tasks_from: check/platform
+    name: holdfast.sso.common
+    tasks_from: platform
   vars:
     _sso_tests_ports: true
-    _sso_refusal_heading: the recovery was refused, and nothing was changed
+    _sso_platform_heading: the recovery was refused, and nothing was changed
 
 # The mark records to which dump the data on a host belongs, so that an interrupted recovery can continue.
 - name: Check whether this host already has an environment
@@ -57,7 +57,8 @@
            secret=_sso_recover_secret, opener_fault=_sso_opener.error,
            groups=groups, topology=sso_topology, engine=sso_database_engine, version=_sso_restoring_version | int, holds=_sso_holding,
            snapshot=_sso_recover_snapshot, rclone_config=_sso_rclone_config,
-           has_files=(sso_recover_dump | default('') or sso_recover_secret | default('')) is truthy) }}
+           has_files=(sso_recover_dump | default('') or sso_recover_secret | default('')) is truthy)
+         + ansible_play_hosts | map('extract', hostvars, ['_sso_host', 'server_errors']) | flatten }}
   vars:
     # The version of the PostgreSQL that has the SSO database, or of the one that would be installed. 0 if it is not known.
     _sso_restoring_version: "{{ hostvars[_sso_recovered_place].__sso_restoring.stdout_lines | default([]) | last | default(0) | int }}"

@@ -6,10 +6,11 @@
 
 - name: Check which hosts answer, and refuse an inventory that cannot work
   ansible.builtin.include_role:
-    name: holdfast.sso.server
-    tasks_from: environment
+    name: holdfast.sso.common
+    tasks_from: check
   vars:
     _sso_restores_database: true
+    _sso_is_first_play: true
 
 - name: Plan the restore
   ansible.builtin.set_fact:

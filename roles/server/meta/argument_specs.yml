@@ -299,7 +299,7 @@ argument_specs:
         default: ""
   environment:
     short_description: Refuse an inventory that contradicts itself, the hosts or the SSO database
-    description: Changes nothing. C(site.yml) runs this entry point on all hosts before it changes anything.
+    description: Changes nothing. C(site.yml) makes the same checks on all hosts before it changes anything.
     options: *main
   certificates:
     short_description: Renew this server's certificate

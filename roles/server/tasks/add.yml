@@ -23,11 +23,13 @@
     _sso_servers_of_addition: "{{ _sso_summary.answering + [sso_new_server] }}"
   block:
     - name: Refuse a distribution that cannot work, and closed ports
-      ansible.builtin.include_tasks: check/platform.yml
+      ansible.builtin.include_role:
+        name: holdfast.sso.common
+        tasks_from: platform
       vars:
         _sso_tests_ports: true
         _sso_running_servers: "{{ _sso_servers_of_addition }}"
-        _sso_refusal_heading: the addition was refused, and nothing was changed
+        _sso_platform_heading: the addition was refused, and nothing was changed
 
     - name: Refuse a new machine under the name of an enrolled server
       holdfast.sso.refuse:
@@ -40,7 +42,7 @@
     # Later plays have only the new server, so no other server could test its port.
     - name: Open the firewall of the new server
       ansible.builtin.include_tasks: install/firewall.yml
-      when: hostvars[sso_new_server]._sso_checked.opens_firewalld | default(false)
+      when: hostvars[sso_new_server]._sso_host.opens_firewalld | default(false)
 
 # A clone of a server has the same private key. Removing one of the two would also revoke the other's certificate.
 - name: Record which private keys the new server cannot keep

@@ -7,20 +7,12 @@
     public: true
 
 - name: Tell every server which keys ssod uses
-  ansible.builtin.include_tasks: configure/server_keys.yml
+  ansible.builtin.include_tasks: server_keys.yml
   when: _sso_lists_server_keys
 
-- name: Check whether ssod uses the present files
-  ansible.builtin.shell: "[ \"$({{ _sso_fingerprints.reload.command }})\" = \"$(cat {{ _sso_fingerprints.reload.stamp }})\" ] || echo certificates"
-  register: __sso_stale
-  check_mode: false
-  changed_when: false
-
 - name: Make ssod read its new certificate
-  ansible.builtin.systemd_service:
-    name: ssod.service
+  holdfast.sso._ssod_service:
     state: reloaded
-  when: __sso_stale.stdout_lines == ['certificates'] or (ansible_check_mode and __sso_stale.stdout_lines != [])
 
 - name: Wait until ssod shows the present certificate
   holdfast.sso.server_info:

@@ -35,4 +35,4 @@ def test_a_play_reads_its_facts_in_a_task(play: dict[str, object]) -> None:
 @pytest.mark.parametrize("play", PLAYS)
 def test_a_play_has_the_strategy_that_knows_run_once(play: dict[str, object]) -> None:
     """With `strategy = free`, every host carries out the tasks that have run_once."""
-    assert play["strategy"] == "linear"
+    assert play["strategy"] == ("free" if play["name"] == "Ask all hosts at once" else "linear")

@@ -67,16 +67,14 @@ def test_page_lists_the_variables_that_cross_the_border_of_a_role() -> None:
 def test_every_private_variable_is_defined_and_used() -> None:
     defined, used = find_private_variables(TEXTS.values())
     in_python = {name for path in (ROOT / "plugins").rglob("*.py") for name in PRIVATE_NAME.findall(path.read_text(encoding="utf-8"))}
-    # The task that opens a copy of a snapshot chooses the name of this fact.
-    assert used - defined == {"_sso_opened_copy"}
+    # Actions set these. The task that opens a copy of a snapshot chooses the name of the last one.
+    assert used - defined == {"_sso_host", "_sso_os", "_sso_servers_table", "_sso_opened_copy"}
     assert {name for name in defined - used - in_python if not name.startswith("__")} == set()
 
 
 @pytest.mark.parametrize(
     ("contents", "plan"),
     [
-        ("server/tasks/main.yml", "_server.plan.server_plan"),
-        ("server/tasks/install/main.yml", "_server.plan.install_plan"),
         ("pki/tasks/main.yml", "_pki.steps.certificate_steps"),
         ("pki/tasks/control_node.yml", "_pki.steps.control_node_steps"),
     ],

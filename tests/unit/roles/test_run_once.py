@@ -11,6 +11,7 @@ hosts have different releases, the next task on another host would start with a 
 from __future__ import annotations
 
 import pathlib
+import re
 import typing as t
 
 import pytest
@@ -20,7 +21,9 @@ ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 # These actions run only on the control node.
 LOCAL = {"_on_control_node", "_report", "_require_lockstep"}
 LOCAL |= {"assert", "debug", "fail", "include_role", "include_tasks", "import_role", "import_tasks", "meta", "refuse", "set_fact"}
-LOCAL |= {path.stem for path in (ROLES.parent / "plugins" / "action").glob("*.py") if "(ControlNodeAction" in path.read_text(encoding="utf-8")}
+LOCAL |= {
+    path.stem for path in (ROLES.parent / "plugins" / "action").glob("*.py") if re.search(r"\((ControlNode|Deciding)Action", path.read_text(encoding="utf-8"))
+}
 
 
 def remote_tasks_that_run_once(tasks: list[dict[str, t.Any]], once: bool = False, delegated: bool = False) -> t.Iterator[str]:

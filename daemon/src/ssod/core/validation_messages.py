@@ -22,7 +22,7 @@ TYPE_WORDS_AND_ADVICE = {
 PORT_PATTERN = "([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])"
 # For fields that must match a regular expression: how to write the value. The key is the last part of the field's name.
 FORMAT_ADVICE_BY_FIELD = {
-    "name": "letters, digits, dots and hyphens, and no dot or hyphen at either end",
+    "name": "letters and digits, with dots, hyphens or underscores only inside",
     "address": "HOST:PORT, with a port up to 65535",
     "listen": "ADDRESS:PORT, with a port up to 65535",
     "credential": "sealing-key, or a name that begins with sealing-key-",

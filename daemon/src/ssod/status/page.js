@@ -118,7 +118,7 @@ function showState(page) {
   say($("sentence"), server.sentence);
   say($("next"), page.next === null ? "" : `What to do: ${page.next}`);
   // Only plain host names are safe in a shell command.
-  const commands = page.candidates.filter((name) => /^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(name))
+  const commands = page.candidates.filter((name) => /^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name))
     .map((name) => `ansible-playbook holdfast.sso.promote_master -i INVENTORY -e sso_new_master=${name}`);
   fill($("commands"), commands.join(), () => commands.map(commandLine));
   $("commands").hidden = commands.length === 0;

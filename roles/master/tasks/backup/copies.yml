@@ -3,6 +3,7 @@
   ansible.builtin.import_tasks: snapshot_key.yml
   # A standby must not stop a backup or a rotation. The next site.yml fails if it still lacks the key.
   ignore_errors: "{{ _sso_is_making_backup | default(false) }}"  # noqa: ignore-errors
+  ignore_unreachable: "{{ _sso_is_making_backup | default(false) }}"
   when: __sso_master_plan.needs_snapshot_key_copies
 
 # This also replaces copies that are missing or altered.

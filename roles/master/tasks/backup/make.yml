@@ -71,6 +71,8 @@
     backup: "{{ __sso_backup.backup }}"
     directory: "{{ _sso_backup_dir }}"
     prefix: "{{ _sso_environment_in_file }}"
+    history: "{{ __sso_master_plan.history }}"
+    is_new_period: "{{ __sso_master_plan.is_new_period }}"
   become: true
   delegate_to: "{{ _sso_current_master }}"
   run_once: true
@@ -79,7 +81,7 @@
 - name: Record the backup in the history of the backups
   ansible.builtin.import_tasks: history.yml
   vars:
-    _sso_history: "{{ _sso_history_with_new_backups }}"
+    _sso_history: "{{ __sso_fetched.history }}"
     _sso_history_takers: "{{ __sso_master_plan.history_keepers if _sso_history != __sso_master_plan.history else __sso_master_plan.history_takers }}"
   when: __sso_master_plan.history != ''  # in check mode, a new environment has none
 

@@ -1,5 +1,5 @@
 ---
-# All this comes before the old master steps down. So if it fails, the old master stays.
+# Runs on one host: the new master, unless --limit leaves it out. If a step fails, the old master stays.
 - name: Prepare the new master
   become: true
   run_once: true

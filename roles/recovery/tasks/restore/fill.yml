@@ -3,10 +3,10 @@
 - name: Install ssod, and write its configuration with the address of the database
   ansible.builtin.include_role:
     name: holdfast.sso.server
-  vars:
-    _sso_is_checked: true
-    _sso_awaits_restore: true
-    _sso_restores_database: true
+    tasks_from: "{{ _sso_server_step }}"
+  loop: [install, configure]
+  loop_control:
+    loop_var: _sso_server_step
 
 - name: Fill the SSO database, unless an interrupted run has done that
   when: _sso_restore.note is falsy
@@ -50,9 +50,9 @@
     - name: Fill the SSO database, in one transaction
       ansible.builtin.command:
         argv: >-
-          {{ ['/usr/sbin/runuser', '-u', _sso_user, '--', 'sh', '-c', 'umask 077; exec "$@"', 'sh', _sso_installed_in ~ '/bin/ssoctl', 'database', 'restore',
+          {{ ['/usr/sbin/runuser', '-u', _sso_user, '--', 'sh', '-c', 'umask 077; exec "$@"', 'sh', _sso_install.home ~ '/bin/ssoctl', 'database', 'restore',
               _sso_restore_staging ~ '/database.sqlite', '--ledger', _sso_restore_staging ~ '/ledger.json',
-              '--config', _sso_config if _sso_installation.is_current else _sso_config ~ '.next']
+              '--config', _sso_config if _sso_install.is_current else _sso_config ~ '.next']
              + (['--replace', _sso_replaced_on_host ~ now(utc=true, fmt='/%Y%m%dT%H%M%SZ.sqlite')] if sso_replace_database | bool else [])
              + (['--as-master'] if _sso_restore.is_master else []) }}
         chdir: /
@@ -68,7 +68,7 @@
 - name: Let ssod use the restored database
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: run/use_restored_database
+    tasks_from: use_restored_database
   vars:
     _sso_min_epoch: "{{ _sso_restored.min_epoch }}"
 

@@ -3,12 +3,9 @@
 - name: Enrol the servers that are newer than the restored data
   ansible.builtin.include_role:
     name: holdfast.sso.server
-    tasks_from: "{{ _sso_enrolment_step }}"
-  loop: [enrol/find_signer, enrol/elsewhere]
-  loop_control:
-    loop_var: _sso_enrolment_step
+    tasks_from: enrol
   vars:
-    _sso_possible_signers: ["{{ _sso_restore.server }}"]
+    _sso_signer: "{{ _sso_restore.server }}"
 
 - name: Give the environment a master
   run_once: true

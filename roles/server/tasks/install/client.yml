@@ -1,6 +1,6 @@
 ---
-# For the role client, which has read the state of the host.
-- name: Build the wheelhouse on the control node
+# For the role client, which has read the state of the host. It gets the same build as a server, without the packages that only ssod needs.
+- name: Build ssoctl on the control node
   holdfast.sso.wheelhouse:
     platforms: >-
       {{ ansible_play_hosts | difference(groups['sso_servers']) | map('extract', hostvars, ['__sso_client_probe', 'host', 'platform']) | select('defined') }}
@@ -12,8 +12,18 @@
   run_once: true
   register: __sso_built
 
-- name: Install ssoctl
-  ansible.builtin.include_tasks: install/ssoctl.yml
-  vars:
-    _sso_installs_client: true
-  when: not '_client.checks.has_build' | holdfast.sso._decide(host=__sso_client_probe.host, wheelhouses=__sso_built.wheelhouses)
+- name: Install a Python for ssoctl
+  holdfast.sso.packages:
+    names: "{{ __sso_client_probe.host.platform.os.python_packages }}"
+    manager: "{{ __sso_client_probe.host.platform.os.package_manager }}"
+  when: __sso_client_probe.host.platform.lacks_python
+
+- name: Install ssoctl, and remove old versions
+  holdfast.sso._ssod_install:
+    build: "{{ __sso_built.wheelhouses[__sso_client_probe.host.platform.wheelhouse] }}"
+    platform: "{{ __sso_client_probe.host.platform }}"
+    found: "{{ __sso_client_probe.host }}"
+    links: "{{ __sso_client_probe.host.platform.os.ssoctl_links }}"
+    install_from: "{{ sso_install_from }}"
+    index_url: "{{ sso_index_url | default('', true) }}"
+  register: _sso_install

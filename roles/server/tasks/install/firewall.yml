@@ -8,10 +8,15 @@
 
 # The first test has left out the hosts whose firewalld was still to be opened.
 - name: Test the ports again
-  ansible.builtin.include_tasks: check/platform.yml
-  vars:
-    _sso_tests_ports: true
-    _sso_running_servers: "{{ _sso_servers_of_addition | default(ansible_play_hosts) }}"
-    _sso_firewalls_are_open: true
-    _sso_refusal_heading: refused before ssod depends on these ports
   when: not ansible_check_mode
+  block:
+    - name: Survey the hosts again
+      holdfast.sso._survey:
+
+    - name: Refuse closed ports
+      holdfast.sso._plan:
+        scope: platform
+        running_servers: "{{ _sso_servers_of_addition | default(ansible_play_hosts) }}"
+        firewalls_are_open: true
+        heading: refused before ssod depends on these ports
+      run_once: true

@@ -68,8 +68,8 @@
         - /etc/systemd/system/ssod.service
         - "{{ _sso_sealing_dropin | dirname }}"
         - "{{ _sso_logrotate }}"
-        - "{{ _sso_fingerprints.start.stamp }}"
-        - "{{ _sso_fingerprints.reload.stamp }}"
+        - /run/ssod.started
+        - /run/ssod.reloaded
       register: __sso_deleted
       # A mount point stays (EBUSY). It is empty if the error names it, and nothing below it.
       failed_when: >-

@@ -4,54 +4,39 @@
 # Its argument _sso_relies_on_master says that the keyring will come from the master. Its result _sso_places_problem is for the report.
 - name: Restart ssod as a standby
   become: true
-  vars:
-    _sso_may_become_master: true
-    _sso_home: "{{ _sso_current }}"
   block:
-    - name: Read the state of this host
-      ansible.builtin.import_tasks: state/read.yml
+    - name: Survey this server
+      holdfast.sso._survey:
+        scope: platform
+        test_ports: false
+        as_standby: true
 
-    - name: Plan only the files that a standby needs
-      ansible.builtin.set_fact:
-        _sso_os: "{{ _sso_platform.os }}"
-        _sso_places_problem: ""
-        _sso_plan:
-          changed: true
-          files: "{{ _sso_all_files | selectattr('dest', 'in', [_sso_sealing_dropin, _sso_unit]) }}"
+    - name: Refuse variables that cannot work
+      holdfast.sso.refuse:
+        reasons: "{{ _sso_host.errors }}"
+      when: _sso_host.found is falsy
 
     - name: Prepare the places for snapshots
-      when: _sso_own_places | length > 0
+      when: _sso_host.has_snapshot_places
+      run_once: false  # otherwise, the other hosts of the play would fail, because they have no rescue
       any_errors_fatal: false
-      # the mirror for rclone may be lost too
-      timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=90) }}"
+      timeout: "{{ _sso_host.task_seconds }}"  # the mirror for rclone may be lost too
       block:
         - name: Prepare the places for snapshots
-          ansible.builtin.include_tasks: configure/snapshots.yml
+          ansible.builtin.include_tasks: snapshots.yml
       rescue:
         - name: Continue without these places, and report that at the end
           ansible.builtin.set_fact:
             _sso_places_problem: "{{ ansible_failed_result.msg }}"
 
-    - name: Make the sealing key
-      ansible.builtin.import_tasks: sealing/create_key.yml
-      when: sso_sealing_provider == 'systemd-creds' and _sso_sealing_key not in __sso_state.host.files
+    - name: Make the key that seals the keyring
+      ansible.builtin.import_tasks: sealing.yml
 
-    - name: Prepare the token
-      ansible.builtin.include_tasks: sealing/token.yml
-      when: sso_sealing_provider == 'pkcs11'
-
-    - name: Give the unit its sealing key and its directories for snapshots
-      ansible.builtin.import_tasks: configure/files.yml
-
-    - name: Configure the sealing
-      ansible.builtin.replace:
-        path: "{{ _sso_config }}"
-        regexp: '^\[sealing\]\n(?:\n*[^\[\n].*\n)*'
-        replace: "{{ lookup('ansible.builtin.template', 'sealing.toml.j2') }}"
-        validate: "{{ _sso_ssoctl }} check %s"
-
-    - name: Let ssod become the master
-      ansible.builtin.import_tasks: standby/allow.yml
+    - name: Set may_become_master in ssod.toml, and give ssod the sealing key
+      holdfast.sso._ssod_config:
+        sealing_section: "{{ lookup('ansible.builtin.template', 'sealing.toml.j2') }}"
+        unit: "{{ lookup('ansible.builtin.template', 'ssod.service.j2') }}"
+        sealing: "{{ lookup('ansible.builtin.template', 'sealing.conf.j2') }}"
 
     - name: Check that the master still answers
       holdfast.sso.server_info:
@@ -66,8 +51,9 @@
       when: _sso_relies_on_master and 'active' not in __sso_before_restart.everywhere.servers | map(attribute='mastership')
 
     - name: Restart ssod
-      holdfast.sso._start_ssod:
+      holdfast.sso._ssod_service:
         state: restarted
+        force: true
 
     - name: Wait until ssod reaches the SSO database
       holdfast.sso.server_info:

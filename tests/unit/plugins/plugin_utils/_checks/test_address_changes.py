@@ -6,11 +6,13 @@
 
 from __future__ import annotations
 
+import dataclasses
 import json
 import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.addresses import plan_proofs, port_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import Host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._monitoring.settings import (
     list_address_changes,
     list_listener_changes,
@@ -25,9 +27,9 @@ FLAGS = ("is_required", "listens_later", "exists_later")
 
 def plan(wanted: dict[str, str], present: dict[str, str] = PRESENT, opens_firewalld: bool = False) -> dict[str, list[str]]:
     """The flags of each host's proof, in a run that is limited to m1 and db1."""
-    common = {"_sso_checked": {"is_set_up": True, "opens_firewalld": opens_firewalld}, "sso_database_address": "192.0.2.40/24"}
-    hostvars = {"db1": common, "m1": {**common, "_sso_is_listed": True, "_sso_addresses": {"present": present, "wanted": PRESENT | wanted}}}
-    proofs = plan_proofs(hosts=["m1", "db1"], groups=GROUPS, hostvars=hostvars, is_restoring=False)
+    database = Host(name="db1", found={}, is_set_up=True, opens_firewalld=opens_firewalld)
+    server = dataclasses.replace(database, name="m1", found={"addresses": present}, wanted_addresses=PRESENT | wanted, is_listed=True)
+    proofs = plan_proofs(hosts=[server, database], groups=GROUPS, database_variables={"sso_database_address": "192.0.2.40/24"}, is_restoring=False)
     return {each["host"]: [flag for change in each["changes"] for flag in FLAGS if change[flag]] for each in proofs}
 
 

@@ -12,8 +12,9 @@ import typing as t
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.environment import EnvironmentPreflight, environment_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.server_settings import ServerSettings, server_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.server_settings import server_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import ownership
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.settings import Settings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._server.standby import Server, new_standby_errors, reason_to_keep
 
@@ -77,7 +78,7 @@ def plan(edit: t.Mapping[str, str], now: Situation) -> str:
     errors += new_standby_errors(states=states, listed=listed, servers=servers, topology=TOPOLOGY)
     url = "postgresql+psycopg://db/sso" if engine == "external" else None
     for name in present:
-        errors += server_errors(ServerSettings(name, groups, PLATFORM, "a:1", "a:1", engine=engine, database_host=database, database_url=url))
+        errors += server_errors(Settings(name, groups, "a:1", "a:1", engine=engine, database_host=database, database_url=url), PLATFORM)
     if errors:
         return f"refused: {' '.join(errors)}"
     kept = [f"{name}!" for name in present if reason_to_keep(Server(name, states[name], name in listed, TOPOLOGY, now.is_restoring))]

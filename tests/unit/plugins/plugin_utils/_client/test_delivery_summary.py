@@ -34,5 +34,5 @@ def test_silent_server_without_a_row_is_named() -> None:
 def test_site_fails_if_a_change_has_left_a_unit_down(is_site: bool, state: str, units_down: list[str], fails: bool) -> None:
     delivery = {"name": "/etc/a", "state": state, "versions": {}, "newest": {}, "detail": "a.service has failed", "units_down": units_down}
     hostvars = {"web1": {"__sso_client_deliveries": {"status": json.dumps({"is_running": True, "outage": "", "deliveries": [delivery]})}}}
-    report = make_report(groups={}, hosts=["web1"], remaining=["web1"], hostvars=hostvars, is_site=is_site, is_strict=False)
+    report = make_report(groups={}, hosts=["web1"], remaining=["web1"], hostvars=hostvars, site_parts=[""] * is_site, is_strict=False)
     assert report["errors"] == (["web1: /etc/a: a.service has failed"] if fails else [])

@@ -13,7 +13,8 @@ import sys
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.upgrade import is_lenient, list_staying, make_program
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.upgrade import list_staying, make_program
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import is_lenient
 
 # What the program uses of the ssod on the host. It has no rules for templates.
 EARLIER_SSOD = {

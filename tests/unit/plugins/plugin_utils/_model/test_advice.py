@@ -6,16 +6,14 @@
 
 from __future__ import annotations
 
-import json
 import pathlib
-import subprocess
-import sys
 import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import BackupSettings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import MasterRun, master_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.advice import list_attached
+from ansible_collections.holdfast.sso.plugins.plugin_utils._reports.status import Status, format_status
 
 ROLES = pathlib.Path(__file__).resolve().parents[5] / "roles"
 HOSTS = ["m1", "m2", "s1"]
@@ -42,9 +40,8 @@ def test_refusal_advises_a_promotion_only_if_nobody_is_attached(run: dict[str, t
     assert ("promote_master" in error) == (state == "detached")
 
 
-@pytest.mark.medium
 @pytest.mark.parametrize("state", ["attached", "detached"])
-def test_status_has_the_command_for_a_promotion_only_if_nobody_is_attached(tmp_path: pathlib.Path, state: str) -> None:
+def test_status_has_the_command_for_a_promotion_only_if_nobody_is_attached(state: str) -> None:
     server = {"answers": True, "epoch": 3, "key_id": "k1", "version": "1", "sentence": "words"}
     servers = [server | {"name": "m1", "state": "attached", "mastership": "active"}, server | {"name": "m2", "state": state, "mastership": "passive"}]
     status = {
@@ -52,10 +49,8 @@ def test_status_has_the_command_for_a_promotion_only_if_nobody_is_attached(tmp_p
         "environment": {"master": "m2", "epoch": 2, "current_key_id": "k1", "backup_verified_at": None},  # it was restored
         "everywhere": {"servers": servers, "candidates": [{"name": "m2", "fit": True}]},
     }
-    variables = {"_sso_status": status, "__sso_status": {"results": []}, "_sso_obstacles": [], "sso_environment": "e"}
-    (tmp_path / "hosts").write_text("[sso_servers]\nm1\nm2\n[sso_master]\nm1\n")
-    show = f"msg={{{{ lookup('template', '{ROLES}/master/templates/status.txt.j2') }}}}"
-    command = [sys.executable, "-m", "ansible", "adhoc", "m1", "-i", "hosts", "-m", "debug", "-a", show, "-e", json.dumps(variables)]
-    text = subprocess.run(command, cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True).stdout
+    text = format_status(
+        Status(results=[status | {"item": "m2"}], environment="e", groups={"sso_servers": ["m1", "m2"], "sso_master": ["m1"]}, hostvars={"m1": {}, "m2": {}})
+    )
     assert ("promote_master" in text, "m2 is fit to become the master" in text) == (state == "detached", state == "attached")
     assert "master m1, epoch 3" in text

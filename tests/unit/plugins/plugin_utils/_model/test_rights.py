@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.signers import can_sign, choose_signer, possible_signers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.signers import can_sign, choose_signer, rank_signer
 
 DOWN = {"unreachable": True}
 
@@ -27,15 +27,9 @@ def test_the_master_adopts_rows_or_else_another_server_that_can_sign(s1: dict[st
     assert choose_signer(servers=["s1", "m1"], hostvars={"s1": {"__sso_rights": s1}, "m1": {"__sso_rights": m1}}) == signer
 
 
-def test_servers_with_the_keyring_are_asked_first_and_lost_ones_never() -> None:
-    hostvars = {
-        "lost": {"__sso_info": DOWN},
-        "new": {"_sso_is_unconfigured": True},
-        "outside": {},
-        "inside": {"_sso_is_unconfigured": False},
-        "holder": {"__sso_info": info()},
-    }
-    assert possible_signers(list(hostvars), hostvars) == ["holder", "inside", "outside"]
+def test_server_that_can_sign_now_is_preferred_and_a_removed_one_never_signs() -> None:
+    stopped, removed = {"host": {"parts": ["keyring"]}}, info(server={"key_id": "k1", "removed": True})
+    assert [rank_signer(each) for each in (info(), info(environment=None), stopped, removed, DOWN)] == [3, 2, 1, 0, 0]
 
 
 @pytest.mark.parametrize("answer", [DOWN, info(key_id=None), info(environment=None), info(server={"key_id": "k1", "certificate": {"revoked": True}})])

@@ -16,7 +16,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import
     removal_errors,
     server_states,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._server.restart import restart_order
 
 GROUPS = {"sso_servers": ["m1", "m2", "s1", "new"], "sso_master": ["m1"], "sso_standbys": ["m2"]}
 ENROLLED = ("m1", "m2", "s1")
@@ -130,49 +129,6 @@ def test_impossible_addition_is_refused() -> None:
     assert "new cannot be reached: no route" in only_error(addition_errors("new", GROUPS, environment(new=DOWN)))
     assert "or make the environment with site.yml" in only_error(addition_errors("new", GROUPS, {"m1": NO_SSOD, "new": NO_SSOD}))
     assert "no server is the master" in only_error(addition_errors("new", GROUPS, {"m2": server_info("m2", master=None), "new": NO_SSOD}))
-
-
-def host_variables(*findings: str, keeps: bool | None = None, mastership: str | None = None, **more: t.Any) -> dict[str, t.Any]:
-    """The variables of a host. Those for `keeps` and `mastership` are optional, because they are not yet set when the filter is first used."""
-    stale = [name for name, finding in (("start", "outdated"), ("reload", "certificates")) if finding in findings]
-    host = {"current": "1.0", "unit": {"is_active": "stopped" not in findings, "needs_daemon_reload": False, "stale": stale}}
-    variables: dict[str, t.Any] = {"__sso_state": {"host": host}, "_sso_installation": {"wheels": {"directory": "1.0"}}, **more}
-    if keeps is not None:
-        variables["_sso_keeps_copy"] = keeps
-    if mastership:
-        variables["__sso_before"] = {"server": {"mastership": mastership}}
-    return variables
-
-
-def test_standbys_are_restarted_first_and_the_master_last() -> None:
-    hosts = {
-        "a": host_variables("outdated", mastership="active", keeps=True),
-        "b": host_variables("outdated", mastership="passive", keeps=False),
-        "d": host_variables("outdated", mastership="passive", keeps=True),
-        "c": host_variables("outdated", mastership="passive", keeps=True),
-    }
-    assert restart_order(list(hosts), hosts) == ["c", "d", "b", "a"]
-
-
-def test_only_outdated_servers_are_restarted() -> None:
-    hosts = {
-        "current": host_variables(),
-        "starts": host_variables("stopped", "outdated"),
-        "reloads": host_variables("certificates"),
-        "old": host_variables("outdated"),
-        "left out": {},
-    }
-    assert restart_order(["current", "starts", "reloads", "old"], hosts) == ["old"]
-
-
-def test_check_mode_predicts_restarts_from_the_files_it_would_write() -> None:
-    hosts = {
-        "a": host_variables(__sso_written={"changed": True}),
-        "b": host_variables(__sso_written={"changed": False}),
-        "c": host_variables("stopped", __sso_written={"changed": True}),
-    }
-    assert restart_order(list(hosts), hosts, written=["__sso_written"]) == ["a"]
-    assert restart_order(list(hosts), hosts) == []
 
 
 def state(name: str, *, answers: bool = True, proved: bool | None = None, problem: str = "") -> dict[str, t.Any]:

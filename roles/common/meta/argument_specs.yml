@@ -1,0 +1,3 @@
+---
+# This role has no entry point for users.
+argument_specs: {}

@@ -1,0 +1,15 @@
+---
+- name: Choose the server to ask
+  holdfast.sso._choose_server:
+  run_once: true
+  register: __sso_asked
+
+- name: Decide what to do
+  ansible.builtin.import_tasks: plan.yml
+  vars:
+    _sso_asked_server: "{{ __sso_asked.server or inventory_hostname }}"
+  when: __sso_asked.server != ''
+
+- name: Make what a new environment lacks, and ask the master itself
+  ansible.builtin.include_tasks: set_up.yml
+  when: __sso_master_plan.needs_setup | default(false)
