@@ -27,7 +27,7 @@
 
 - name: Refuse an upgrade that would stop a delivery
   ansible.builtin.include_tasks: check_upgrade.yml
-  when: not _sso_client_is_server and '_client.upgrade.is_lenient' | holdfast.sso._decide(builds=[__sso_client_probe.host.current | default('')])
+  when: not _sso_client_is_server and '_model.host.is_lenient' | holdfast.sso._decide(builds=[__sso_client_probe.host.current | default('')])
 
 # With --limit, no earlier play may have run. The task has no condition, because Ansible would check that only for the first host.
 - name: Refuse to continue while another run changes the environment
