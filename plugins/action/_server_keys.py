@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import DecidingAction, Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.server_keys import plan_server_keys
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.server_keys import FoundKeys, plan_server_keys
 
 
 class ActionModule(DecidingAction):
@@ -18,11 +18,12 @@ class ActionModule(DecidingAction):
         roster = options["roster"][-1].get("servers") if options["roster"] else None
         # A list stays while a certificate is being replaced, because ssod shows the old one until it is reloaded.
         has_issued = any(self.variables["hostvars"][name].get("__sso_signed", {}).get("changed") for name in self.variables["ansible_play_hosts"])
-        plan = plan_server_keys(
+        found = FoundKeys(
             servers={each["item"]: each.get("stdout", "") for each in options["servers"]},
             services={each["item"]: each.get("stdout", "") for each in options["services"]},
             needs_list=self.variable("sso_certificate_source") == "files" or has_issued,
             enrolled=[each["name"] for each in roster] if roster else None,
         )
+        plan = plan_server_keys(found)
         # Check mode has not installed the new certificates.
         return refusal(plan["errors"]) if plan["errors"] and not self._task.check_mode else plan
