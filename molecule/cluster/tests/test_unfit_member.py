@@ -29,7 +29,7 @@ def test_site_renews_the_certificate_and_restarts_the_master_last(env: Environme
     epoch = env.server(master)["epoch"]
     needs_restart = env.settings("s1")["master"]["refresh_interval"] - 1
     site = env.run_playbook("site", "-e", f"sso_refresh_interval={needs_restart}")
-    restarted = re.findall(r"Restart ssod\] \*+\nchanged: \[(?:\S+ -> )?(\w+)", site.output)
+    restarted = re.findall(r"(?m)^changed: .* => \(item=(\w+)\)", site.output.partition("Restart outdated servers")[2].partition("TASK [")[0])
     cluster.wait_until_healthy()
     assert sorted(restarted) == env.servers
     assert restarted[-1] == master

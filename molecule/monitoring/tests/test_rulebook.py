@@ -75,7 +75,7 @@ class TestModePromote:
         """This run also connects Alertmanager and the servers to the listener."""
         needs_restart = {"sso_refresh_interval": env.settings("s1")["master"]["refresh_interval"] - 1}
         changes = env.run_playbook("site", "-e", json.dumps(needs_restart)).changes
-        assert len([change for change in changes if ": Restart ssod on " in change]) == len(env.servers)
+        assert len([change for change in changes if ": Restart outdated servers " in change]) == len(env.servers)
         assert_no_alert()
 
     def test_alias_of_the_listener_is_refused_and_the_report_still_follows(self, env: Environment, prometheus: Prometheus) -> None:

@@ -115,7 +115,7 @@ def test_killed_runs_stop_no_decryption_and_leave_no_passphrase(env: Environment
         env.ssh("s1", "timeout 60 sh -c 'until ls /run/holdfast-credential*; do sleep 0.05; done'")
     assert "/run/holdfast-credential" in env.ssh("s1", TEMPORARY_FILES)
     assert promote_with_kills(env) == {
-        "Let ssod become the master",
+        "Set may_become_master in ssod.toml, and give ssod the sealing key",
         "Restart ssod",
         "Restore the backup",
         "Enrol the server as a standby",
