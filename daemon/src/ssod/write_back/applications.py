@@ -76,7 +76,7 @@ def write_back_definition(batch: Batch, row: RowId, cursor: DeletionCursor) -> D
         batch.report.undone_removals |= _find_undone_removals(batch.connection.signer.decisions, stored, losses[-1].state)
     if batch.author is not None:
         undecided = [each for each in losses if each.status == "open" and each.outranks(stored)]
-        columns = stored.row.columns if stored is not None and stored.row is not None else None
+        columns: Columns | None = stored.row.columns if stored is not None and stored.row is not None else None
         if columns is not None and batch.needs_new_stamp(row, stored):
             columns = _sign_anew(batch.connection, columns, undecided)
         _withdraw_lost_rights(batch.connection, undecided, columns)
