@@ -29,4 +29,5 @@
     warnings: "{{ _sso_password_verdict.warnings }}"
   vars:
     _sso_password_verdict: >-
-      {{ '_store.password.judge_deliveries' | holdfast.sso._decide(results=__sso_password_delivered.results, entry=sso_entry, version=__sso_password_step.version) }}
+      {{ '_store.password.judge_deliveries' | holdfast.sso._decide(
+             results=__sso_password_delivered.results, entry=sso_entry, version=__sso_password_step.version) }}
