@@ -368,7 +368,9 @@ class Model:
         name, before = self._writer(), newest(self.oracle.database.knows, MEMBER)
         removes = before is not None and before.value is not None
         work = self.site[name].roles.replace_members(ADMIN, ROLE, [] if removes else ["user:r"], dry_run=False)
-        await self._change(ROLES, work, takes_away=removes and self.oracle.is_complete)
+        # A database that has not heard of the member takes this for a request without effect.
+        unheard = [] if self.oracle.is_complete else ["DatabaseRolledBack", "RowNotTrusted"]
+        await self._change(ROLES, work, *unheard, takes_away=removes)
         self._record(name, MEMBER, None if removes else "yes")
 
     async def rotate(self) -> None:
@@ -437,11 +439,9 @@ class Model:
         await self._adopt_decision(choice, forks, {key for key, _unused in self._read_versions() - versions})
 
     def _read_versions(self) -> set[tuple[object, ...]]:
-        return set(
-            self.site.sql(
-                "SELECT 'config:' || name, version FROM config UNION SELECT 'mapping:' || principal, version FROM mapping"
-            )
-        )
+        entries = "SELECT 'config:' || name, version FROM config UNION SELECT 'mapping:' || principal, version FROM mapping"
+        definitions = self.site.sql("SELECT version FROM application WHERE name = 'store'")
+        return {*self.site.sql(entries), *((user, *each) for user in USERS for each in definitions)}
 
     async def _adopt_ledger(self) -> None:
         """Each repair deletes a withdrawn grant or role member again. Then nobody needs to decide about it."""
@@ -475,7 +475,9 @@ class Model:
     async def _adopt_decision(self, choice: str, forks: set[str], rewritten: set[object]) -> None:
         """Check what the database has after a decision, and go on from that. The `rewritten` keys have a new version."""
         oracle = self.oracle
-        keys = [key for key in KEYS if any(each.key == key for each in oracle.database.undecided) or key in self._ever_kept]
+        keys = [
+            key for key in KEYS if any(each.key == key for each in oracle.database.undecided) or key in self._ever_kept | rewritten
+        ]
         keys = list(KEYS) if oracle.is_forged else keys
         owner = getattr(self.site["m1"].policy.cached_application("store"), "description", "")
         found = {key: await self._read_stored(key) for key in keys}
