@@ -84,7 +84,9 @@ SPEC: dict[str, t.Any] = {
     "server": {"type": "dict", "default": {}},
     "installation": {"type": "dict"},
 }
-DATABASE_SECONDS, RETURN_SECONDS, ATTACH_SECONDS = 25, 45, 75
+DATABASE_SECONDS = 25
+RETURN_SECONDS = 45
+ATTACH_SECONDS = 75
 # The pause ends by itself if the master does not come back. Until then, nobody encrypts.
 TAKEOVER_PAUSE = "45s"
 # The field leaves out what systemd writes about each of its attempts. systemd gives a start 90 s.

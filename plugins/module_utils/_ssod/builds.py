@@ -106,6 +106,7 @@ def switch(installation: Installation, staged_files: t.Sequence[str] = ()) -> No
     """
     waiting = [path for path in staged_files if os.path.exists(path + layout.STAGED)]
     check = [installation.ssoctl, "check", *staged_files[:1]]
+    # pylint: disable-next=ansible-bad-function
     reads_present_config = bool(waiting) and subprocess.run(check, capture_output=True, check=False).returncode == 0  # noqa: S603
     if reads_present_config:
         _link_build(installation)
