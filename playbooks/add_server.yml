@@ -68,8 +68,7 @@
         name: holdfast.sso.server
         tasks_from: membership/added
 
-- name: Name the clients that this run has not updated
-  ansible.builtin.import_playbook: guard/clients.yml
-
-- name: Name the files that this run has changed
-  ansible.builtin.import_playbook: guard/changed_files.yml
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml
+  vars:
+    _sso_changes_servers: true

@@ -75,5 +75,5 @@
         tasks_from: pair
       when: not ansible_check_mode
 
-- name: Name the files that this run has changed
-  ansible.builtin.import_playbook: guard/changed_files.yml
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml

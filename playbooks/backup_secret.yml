@@ -18,5 +18,5 @@
         name: holdfast.sso.master
         tasks_from: backup
 
-- name: Name the files that this run has changed
-  ansible.builtin.import_playbook: guard/changed_files.yml
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml

@@ -20,5 +20,5 @@
         name: holdfast.sso.master
         tasks_from: change_passphrase
 
-- name: Name the files that this run has changed
-  ansible.builtin.import_playbook: guard/changed_files.yml
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml

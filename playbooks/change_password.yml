@@ -15,7 +15,7 @@
   vars_files: vars/connection.yml
   tasks:
     - name: Refuse a group as the target, and variables that YAML has changed
-      holdfast.sso.role_variables:
+      holdfast.sso._role_variables:
         hosts: []
         entry_point: password/main
         other_errors: "{{ ['sso_target must be one host of the inventory'] if sso_target | default(inventory_hostname) != inventory_hostname else [] }}"

@@ -23,7 +23,7 @@
         rolespec_validate: false  # this playbook uses no other variable of the role
 
     - name: Refuse variables that YAML has changed, and misspelt options
-      holdfast.sso.role_variables:
+      holdfast.sso._role_variables:
         hosts: "{{ ansible_play_hosts_all }}"
       run_once: true
 

@@ -16,7 +16,7 @@
   vars_files: vars/connection.yml
   tasks:
     - name: Refuse variables that YAML has changed
-      holdfast.sso.role_variables:
+      holdfast.sso._role_variables:
         hosts: []
         entry_point: server/import_variables
       run_once: true

@@ -123,8 +123,7 @@
         _sso_revoked_certificates: "{{ hostvars[groups['sso_servers'][0]]._sso_old_certificates | default([]) }}"
       when: not ansible_check_mode
 
-- name: Name the clients that this run has not updated
-  ansible.builtin.import_playbook: guard/clients.yml
-
-- name: Name the files that this run has changed
-  ansible.builtin.import_playbook: guard/changed_files.yml
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml
+  vars:
+    _sso_changes_servers: true

@@ -74,7 +74,7 @@
             _sso_client_principal: "certificate:{{ sso_removed_client }}"
       rescue:
         - name: Say that only the list is missing
-          holdfast.sso.refuse:
+          holdfast.sso._refuse:
             reasons: []
             warnings:
               - >-

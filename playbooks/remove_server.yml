@@ -90,11 +90,10 @@
         tasks_from: membership/removed
       when: not sso_rotate | bool
 
-- name: Name the clients that this run has not updated
-  ansible.builtin.import_playbook: guard/clients.yml
-
-- name: Name the files that this run has changed
-  ansible.builtin.import_playbook: guard/changed_files.yml
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml
+  vars:
+    _sso_changes_servers: true
 
 - name: Fail if the wait for a unit has timed out
   ansible.builtin.import_playbook: guard/unsettled_units.yml

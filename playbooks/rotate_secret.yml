@@ -20,6 +20,6 @@
         name: holdfast.sso.master
         tasks_from: rotate
 
-- name: Name the files that this run has changed
-  ansible.builtin.import_playbook: guard/changed_files.yml
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml
   when: _sso_follows_removal is not defined  # remove_server.yml ends with this play too

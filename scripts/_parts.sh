@@ -147,7 +147,8 @@ _sanity() {
   [ -e "$cache/get_pip_25_2.py" ] || cp tests/sanity/get_pip.py "$cache/get_pip_25_2.py"
   # It also downloads a commit of dill from GitHub, for pylint. Take dill's release from the package index.
   sed -i 's/^dill @ .*/dill/' "$VENV"/lib/*/site-packages/ansible_test/_data/requirements/sanity.pylint.txt
-  (cd "$work" && ansible-test sanity --venv --color no --python "$(<"$PROJECT/.python-version")")
+  # A private action has its docstring, and no page for ansible-doc. tests/project/test_plugin_packages.py checks that the others have one.
+  (cd "$work" && ansible-test sanity --skip-test action-plugin-docs --venv --color no --python "$(<"$PROJECT/.python-version")")
 }
 
 _package() {

@@ -9,7 +9,7 @@
     ansible_become: false
   tasks:
     - name: Fail if the wait for a unit has timed out
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the host is removed, but its delivery service stays
         reasons: >-
           {{ _sso_removed_host }}: a unit has not worked with its newest files within two minutes, and only the service can bring the old files back.

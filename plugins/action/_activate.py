@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes the server of a promotion the master. If that fails, it says who the master is now."""
+"""Makes the server of a promotion the master. If that fails, it says who the master is now.
+
+Works like master_server, with the epoch after the step-down. If that fails, it says who the master is now.
+
+Options:
+  plan       The result of _promotion_plan.
+  step_down  The result of the task that has stepped the old master down.
+"""
 
 from __future__ import annotations
 

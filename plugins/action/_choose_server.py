@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Chooses the server that the role master asks first: the master, or one that reaches the SSO database, or one that answers."""
+"""Chooses the server that the role master asks first: the master, or one that reaches the SSO database, or one that answers.
+
+It returns its name as `server`. That is empty if check mode has started no server of the play.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Enrols a server through the task's host, as soon as the ssod there answers and reaches the SSO database."""
+"""Enrols a server through the task's host, as soon as the ssod there answers and reaches the SSO database.
+
+Works like server. It waits for an `ssod` that has just started, and predicts the change for one that check mode has not started.
+
+Options:
+  name               The server's name.
+  address            Its address.
+  may_become_master  Whether it is a standby or the master.
+"""
 
 from __future__ import annotations
 

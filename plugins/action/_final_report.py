@@ -2,13 +2,20 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shows the report with which site.yml and status.yml end."""
+"""Shows the report with which site.yml and status.yml end.
+
+It joins what earlier plays have recorded.
+
+Options:
+  is_site    Whether the run is one of `site.yml`.
+  is_strict  Whether it fails if something needs attention.
+"""
 
 from __future__ import annotations
 
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import DecidingAction, Result
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import show_report
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import repeat_warnings, show_report
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.servers import describe_old_lists
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._reports.final import describe_left_out, make_report
@@ -27,6 +34,8 @@ class ActionModule(DecidingAction):
             site_parts=self._describe_site() if options["is_site"] else [],
             is_strict=options["is_strict"],
         )
+        if warnings := repeat_warnings(report["text"]):
+            report["text"] += "\n\n" + "\n".join(warnings)
         return show_report(self, **report)
 
     def _list_hosts(self, *groups: str) -> list[str]:

@@ -2,7 +2,17 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Refuses a run that lacks hosts or variables. plugin_utils/_checks/playbooks.py says what each playbook needs."""
+"""Refuses a run that lacks hosts or variables. plugin_utils/_checks/playbooks.py says what each playbook needs.
+
+Fails if the inventory or `--limit` leaves a playbook of this collection no host for its work, or if a required variable is not set. Only
+the playbooks of this collection use this module. It can change in any release.
+
+Options:
+  playbook  The name of the playbook, without `.yml`.
+
+Result:
+  reasons  What the run lacks.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +20,7 @@ import typing as t
 
 from ansible.errors import AnsibleUndefinedVariable
 from ansible.plugins.action import ActionBase
-from ansible_collections.holdfast.sso.plugins.action.role_variables import (
+from ansible_collections.holdfast.sso.plugins.action._role_variables import (
     NON_ROLE_VARIABLES,
     load_variable_specs,
     variable_typo_warnings,

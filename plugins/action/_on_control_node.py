@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs a module on the control node, as the user of Ansible and with its Python."""
+"""Runs a module on the control node, as the user of Ansible and with its Python.
+
+Runs a module as the user of Ansible and with its Python, and returns the result of that module. Use it in place of `delegate_to=localhost`.
+There, `ansible_become`, `ansible_connection` and `ansible_python_interpreter` apply if the user sets them for all hosts or with `-e`.
+
+Options:
+  module  The full name of the module.
+  args    The options of the module.
+"""
 
 from __future__ import annotations
 

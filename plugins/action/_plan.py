@@ -2,7 +2,17 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Refuses a run that cannot work, with all reasons at once. Otherwise, it returns the plan for what spans the hosts."""
+"""Refuses a run that cannot work, with all reasons at once. Otherwise, it returns the plan for what spans the hosts.
+
+It follows _survey, and returns the fields of `Plan` in `plugins/plugin_utils/_server/plan.py`.
+
+Options:
+  scope               `platform` refuses only distributions and closed ports.
+  heading             The message of a refusal.
+  others              The results of the survey of hosts outside the play.
+  running_servers     In a play of only servers, those whose ports must be open.
+  firewalls_are_open  Whether this run has opened its ports in firewalld already.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks the new master for its state, and returns the plan of its promotion, or every reason against it. It changes nothing."""
+"""Asks the new master for its state, and returns the plan of its promotion, or every reason against it. It changes nothing.
+
+Asks the server `sso_new_master` for its state. It fails with every reason against the promotion. It returns the fields of `PromotionPlan`
+in `plugins/plugin_utils/_promotion/plan.py`, and the `backup` that the server would get.
+
+Options:
+  only_check  Whether no promotion follows in this run.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lets every server encrypt and decrypt after a promotion, and shows the report."""
+"""Lets every server encrypt and decrypt after a promotion, and shows the report.
+
+It fails if a server that answers cannot encrypt, or if another server has become the master.
+
+Options:
+  plan        The result of _promotion_plan.
+  restore     The result of _restore.
+  step_down   The result of the task that has stepped the old master down.
+  activation  The result of _activate.
+"""
 
 from __future__ import annotations
 

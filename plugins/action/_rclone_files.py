@@ -2,7 +2,19 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lists the files that belong to a configuration of rclone. The configuration has credentials, so no message quotes a value of it."""
+"""Lists the files that belong to a configuration of rclone. The configuration has credentials, so no message quotes a value of it.
+
+These are the files in the directory `rclone.d` beside the configuration that the configuration names, and `ca.pem` there. Fails if a remote
+would accept any SFTP server, or if a file is missing. Warns of a file that is named by another path.
+
+Options:
+  config          The configuration of rclone on the control node.
+  may_lack_files  Whether files may be missing. A recovery needs only those of the remote that it reads.
+
+Result:
+  paths  The files on the control node.
+  names  The names of the files that a host needs, even if the control node lacks them.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,17 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Replaces the passphrase of backups on the control node. It keeps the old file first, so that an interruption loses no passphrase."""
+"""Replaces the passphrase of backups on the control node. It keeps the old file first, so that an interruption loses no passphrase.
+
+Keeps the present file as `PATH.until-TIME`, and then writes the new passphrase. No passphrase is in a variable, argument, result or diff.
+
+Options:
+  path            The file with the passphrase.
+  source          A file with the new passphrase. Without it, the passphrase is random.
+  encrypted_like  Unless ansible-vault has encrypted `path`, this file decides about the vault password, as in passphrase.
+  history         The history of the backups, from master_plan.
+  may_be_retired  Whether `source` may have a passphrase that was retired.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +20,7 @@ import datetime
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.action.passphrase import generate_passphrase
+from ansible_collections.holdfast.sso.plugins.action._passphrase import generate_passphrase
 from ansible_collections.holdfast.sso.plugins.module_utils._api.masking import hide_in_output
 from ansible_collections.holdfast.sso.plugins.module_utils._api.text import decode_file, single_line
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction

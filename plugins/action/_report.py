@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shows a report, even if Ansible hides the results of tasks that change nothing."""
+"""Shows a report, even if Ansible hides the results of tasks that change nothing.
+
+Works like `ansible.builtin.debug`, but keeps the lines of a text, and also shows it with `display_ok_hosts=false`.
+
+Options:
+  msg      A text, or a list of texts. Each begins on a new line.
+  errors   If there are any, the task shows them below the report, and fails. Empty ones do not count.
+  heading  The message of the failed task.
+"""
 
 from __future__ import annotations
 

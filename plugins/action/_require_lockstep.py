@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Refuses a play whose hosts do not run each task together."""
+"""Refuses a play whose hosts do not run each task together.
+
+Fails if the hosts of the play do not run each task together. A play with one host always passes. It is the first task of a role that uses
+`run_once`, or reads the results of other hosts.
+
+Options:
+  allow_serial  Whether the role works on one batch of hosts after the other.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Opens a backup of the control node on a server. The files are only in the host's memory, and never in the arguments of a module."""
+"""Opens a backup of the control node on a server. The files are only in the host's memory, and never in the arguments of a module.
+
+Copies the backup and what opens it into the host's memory, and runs master_secret_restore.
+
+Options:
+  backup             The result of `choose_backup` in `plugins/plugin_utils/_master/restore.py`.
+  only_check         Whether to only compare the backup with the database and with the server's memory.
+  is_optional        Whether the task succeeds without a backup that opens and fits.
+  make_snapshot_key  Whether to make a key for snapshots with the same protection.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +68,7 @@ class ActionModule(HostAction, NestedAction):
     def _copy(self, source: str, target: str) -> None:
         """In check mode, ssod tests the backup too."""
         arguments = {"src": source, "dest": target, "owner": self.operator_of(self.host), "lifetime": LIFETIME_SECONDS}
-        result = self.run_nested("holdfast.sso.secret_copy", arguments, self.variables, self._connection, check_mode=False)
+        result = self.run_nested("holdfast.sso._secret_copy", arguments, self.variables, self._connection, check_mode=False)
         if result.get("failed"):
             raise AnsibleActionFail(result["msg"])
 

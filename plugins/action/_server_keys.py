@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides which servers need a new list of the keys that ssod uses, and refuses a key that ssod shares with another service."""
+"""Decides which servers need a new list of the keys that ssod uses, and refuses a key that ssod shares with another service.
+
+It returns the `content` of the list, the servers where it is `outdated`, and those that were `missed`.
+
+Options:
+  servers   The results of the task that has read the files of the servers.
+  services  The same for PostgreSQL and Prometheus.
+  roster    The results of server_info. The last one counts.
+"""
 
 from __future__ import annotations
 

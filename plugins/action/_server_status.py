@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks the task's host for the state of all servers, and says whether another server must be asked too."""
+"""Asks the task's host for the state of all servers, and says whether another server must be asked too.
+
+It returns the result of server_info, and `is_enough` if no other server need be asked. It never fails.
+
+Options:
+  asked_before         How many servers the loop has asked.
+  has_early_answers    Whether the previous play has asked the hosts, so that their answers still count.
+  must_reach_database  Whether only the answer of a server with the newest database is enough.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Signs the enrolment of a former plain server as a standby's, if it can be the master now."""
+"""Signs the enrolment of a former plain server as a standby's, if it can be the master now.
+
+It refuses a server that cannot be the master, or whose enrolment has no valid signature.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Writes the table with the state of the servers into `_sso_servers_table`, for the report at the end of the run."""
+"""Writes the table with the state of the servers into `_sso_servers_table`, for the report at the end of the run.
+
+It sets `_sso_servers_table`.
+
+Options:
+  servers  The results of server_info.
+  members  The results of _cluster_info.
+"""
 
 from __future__ import annotations
 

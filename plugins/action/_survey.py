@@ -2,7 +2,17 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks a host's variables, reads the host with one module, and sets `_sso_host`."""
+"""Checks a host's variables, reads the host with one module, and sets `_sso_host`.
+
+Checks the host's variables, reads the host, and sets `_sso_host`. `Host` in `plugins/plugin_utils/_model/host.py` describes that. It
+returns the result of host_state.
+
+Options:
+  scope       `platform` does not ask the SSO database. `outside` asks a host that the play leaves out, if the run needs its answer, and sets
+              nothing.
+  test_ports  Whether to test the ports of the other hosts.
+  as_standby  Whether the server may become the master, whatever the inventory says.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs a module on the host with a given Python."""
+"""Runs a module on the host with a given Python.
+
+Runs a module on the host, and returns the result of that module. It ignores `ansible_python_interpreter`, which a task cannot override if
+the user sets it with `-e`.
+
+Options:
+  module  The full name of the module.
+  args    The options of the module.
+  python  The path of the Python on the host.
+"""
 
 from __future__ import annotations
 

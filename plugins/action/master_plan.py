@@ -9,7 +9,7 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.action.tls_files import make_script
+from ansible_collections.holdfast.sso.plugins.action._tls_files import make_script
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import ShellAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import backup_history
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import (

@@ -19,7 +19,7 @@ description:
   - Only the roles of this collection use this module. It can change in any release.
 options:
   build:
-    description: One wheelhouse from the result of M(holdfast.sso.wheelhouse).
+    description: One wheelhouse from the result of C(_wheelhouse).
     type: dict
     required: true
   platform:

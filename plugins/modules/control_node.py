@@ -22,7 +22,7 @@ description:
   - The role P(holdfast.sso.pki#role) uses this module. The module evaluates the files that the role's task file C(tasks/control_node.yml)
     has found on the hosts.
   - In a job of AWX or of a CI system, the task also fails if the run would write a key, a passphrase or a backup that does not outlast the job.
-  - The task then takes the environment's lock, as M(holdfast.sso.environment_lock) does.
+  - The task then takes the environment's lock, as C(_environment_lock) does.
 options:
   environment:
     description: The environment's name.

@@ -58,3 +58,7 @@ def test_package_imports_only_those_before_it(package: str) -> None:
         for imported in re.findall(r"holdfast\.sso\.plugins\.(\w+\.\w+)", path.read_text(encoding="utf-8"))
     }
     assert {(name, imported) for name, imported in imports if imported not in allowed} == set()
+
+
+def test_action_is_private_or_has_the_page_of_a_module() -> None:
+    assert [path.name for path in PLUGINS.glob("action/[!_]*.py") if not (PLUGINS / "modules" / path.name).exists()] == []

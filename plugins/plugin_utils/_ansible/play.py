@@ -10,10 +10,13 @@ import typing as t
 
 from ansible import constants as C
 from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 # The ends of the names, because Mitogen has its own variants.
 UNORDERED_STRATEGIES = ("free", "host_pinned")
+# Ansible's own warnings that ask nothing of a person.
+HARMLESS_WARNINGS = ("is using the discovered Python interpreter", "Could not match supplied host pattern")
 
 
 def refuse_without_lockstep(action: ActionBase, variables: t.Mapping[str, t.Any], *, allow_serial: bool = False) -> dict[str, t.Any] | None:
@@ -26,6 +29,12 @@ def refuse_without_lockstep(action: ActionBase, variables: t.Mapping[str, t.Any]
     if play.serial and not allow_serial and set(variables["ansible_play_hosts"]) - set(batch):
         reasons.append("this role needs all hosts of the play at once, and restarts services one at a time by itself: put it into a play without `serial`")
     return refusal(reasons, "this role cannot run in this play") if reasons else None
+
+
+def repeat_warnings(report: str) -> list[str]:
+    """The warnings of this run that the report lacks. Ansible has no public list of them, but keeps one so that it prints each only once."""
+    texts = {each.removeprefix("[WARNING]: ").partition("\nOrigin: ")[0].strip() for each in Display()._warns}
+    return [f"WARNING: {each}" for each in sorted(texts) if each not in report and not any(harmless in each for harmless in HARMLESS_WARNINGS)]
 
 
 def show_report(action: ActionBase, text: str | t.Sequence[str], heading: str = "failed", errors: t.Iterable[str] = ()) -> dict[str, t.Any]:

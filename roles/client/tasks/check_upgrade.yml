@@ -12,7 +12,7 @@
     _sso_host_is: wanted
 
 - name: Refuse an upgrade after which a delivery would get no more values
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the upgrade was refused, and the deliveries go on as before
     reasons: >-
       {{ __sso_client_upgrade.misfits + ['Next: correct these templates. If a task holdfast.sso.delivery has one, run that task. Then run this again'] }}

@@ -1,7 +1,7 @@
 ---
 # Runs on a removed client. Its revoked key stays, so that site.yml does not give the host a new one by accident.
 - name: Name a client whose service still runs
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: []
     warnings:
       - "{{ inventory_hostname }} does not answer, so its service was not removed. The servers give it nothing"

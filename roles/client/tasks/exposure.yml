@@ -10,7 +10,7 @@
     tasks_from: state/ask_servers
 
 - name: Refuse to continue without the SSO database
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "no server reaches the SSO database: bring it back first. Meanwhile, `ssoctl audit summary PRINCIPAL` reads the log of one server"
   run_once: true
   when: _sso_summary.asked is falsy
@@ -43,7 +43,7 @@
   ignore_errors: true  # the next task fails instead, because no rescue catches a dead host
 
 - name: Fail without that comparison
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ _sso_summary.asked }} could not make the list: {{ __sso_client_exposure.msg | default('no reason is known') }}"
   run_once: true
   when: __sso_client_exposure.lines is undefined

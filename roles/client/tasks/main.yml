@@ -31,7 +31,7 @@
 
 # With --limit, no earlier play may have run. The task has no condition, because Ansible would check that only for the first host.
 - name: Refuse to continue while another run changes the environment
-  holdfast.sso.environment_lock:
+  holdfast.sso._environment_lock:
     control_dir: "{{ _sso_client_directories.control }}"
     pki_dir: "{{ _sso_client_directories.pki }}"
   run_once: true

@@ -22,7 +22,7 @@
          if 'host' in __sso_client_probe else {'errors': [__sso_client_probe.msg]} }}
 
 - name: Refuse a host or a delivery that cannot work
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: refused, and the deliveries of this host stay as they are
     reasons: "{{ _sso_client_checked.errors }}"
   when: _sso_client_checked.errors is truthy

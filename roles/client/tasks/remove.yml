@@ -18,7 +18,7 @@
   run_once: true
 
 - name: Refuse a removal that cannot work
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the removal was refused, and nothing was changed
     reasons: "{{ _sso_client_removal.errors }}"
   run_once: true
@@ -44,7 +44,7 @@
   when: inventory_hostname in _sso_summary.answering and __sso_info.environment is truthy and not ansible_check_mode
 
 - name: Name the servers that may not know of the removal
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: []
     warnings:
       - >-

@@ -6,7 +6,7 @@
     _sso_host_is: optional
 
 - name: Name a client that keeps its old certificate and CA
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ [__sso_client_probe.msg] if _sso_client_answers else [] }}"
     warnings:
       - "the client {{ inventory_hostname }} does not answer, and keeps its certificate and its CA. When it is back, run renew_certificates.yml"

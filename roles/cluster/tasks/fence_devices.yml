@@ -14,7 +14,7 @@
   no_log: true
 
 - name: Refuse a member that cannot be powered off
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ _sso_devices.errors }}"
   run_once: true
   vars: &devices

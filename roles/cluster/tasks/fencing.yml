@@ -24,7 +24,7 @@
   when: not ansible_check_mode
 
 - name: Refuse to continue without fencing
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ _sso_faults }}"
   vars: *fencing
   when: not ansible_check_mode

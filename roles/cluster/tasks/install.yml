@@ -1,6 +1,6 @@
 ---
 - name: Install Corosync, Pacemaker and the fence agents, without starting anything
-  holdfast.sso.packages:
+  holdfast.sso._packages:
     names: "{{ _sso_cluster_packages }}"
     manager: "{{ _sso_os.package_manager }}"
     start_services: false
@@ -20,7 +20,7 @@
   changed_when: false
 
 - name: Refuse a fence agent that no package contains
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       {{ _sso_absent_programs | join(', ') }} is not on {{ inventory_hostname }} after {{ _sso_cluster_packages | join(', ') }} were installed:
       correct sso_fence_agent, or name the package that has it in sso_fence_packages

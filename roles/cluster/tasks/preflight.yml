@@ -17,7 +17,7 @@
   run_once: true
 
 - name: Refuse what cannot work, and list every reason
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ _sso_member_plan.errors + (_sso_cluster_errors if _sso_configures_members else []) }}"
   vars:
     # With --limit, site.yml may have only a former member here.

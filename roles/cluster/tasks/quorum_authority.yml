@@ -22,7 +22,7 @@
   changed_when: __sso_new_authority.stdout != 'shared'
 
 - name: Warn that a shared quorum device still accepts the former member
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: []
     warnings: ["other clusters use {{ _sso_quorum_devices[0] }}, so it keeps its CA and still accepts the removed member: erase that member's disk"]
   run_once: true

@@ -6,7 +6,7 @@
   when: _sso_os is not defined  # site.yml has checked all hosts
 
 - name: Install the quorum device
-  holdfast.sso.packages:
+  holdfast.sso._packages:
     names: [corosync-qnetd]
     manager: "{{ _sso_os.package_manager }}"
 

@@ -31,7 +31,7 @@
   failed_when: false  # the next task reports this, with an explanation
 
 - name: Refuse to continue without the quorum device's vote
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       {{ inventory_hostname }} is not connected to the quorum device {{ _sso_quorum_devices[0] }} ({{ _sso_quorum_device_address }}, TCP port 5403):
       see corosync-qdevice-tool -sv there, and that the entry point quorum_device of this role has run

@@ -79,7 +79,7 @@
   when: not (ansible_check_mode and __sso_running.stdout_lines | difference(['unguarded', 'stray']))
 
 - name: Refuse a cluster that is not complete
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ _sso_faults }}"
   vars: *formed
   when: __sso_formed is not skipped

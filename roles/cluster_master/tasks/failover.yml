@@ -16,7 +16,7 @@
       failed_when: false  # the report names what is missing
 
     - name: Warn of the obstacles that do not fail the run
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: []
         warnings: "{{ _sso_failover.warnings }}"
 

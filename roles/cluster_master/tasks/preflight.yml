@@ -15,7 +15,7 @@
            followed=sso_cluster_database_resource | string if sso_topology == 'database_cluster' else '', check_mode=ansible_check_mode) }}
 
 - name: Refuse a cluster that cannot manage the master, and list every reason
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ _sso_master_cluster.errors }}"
 
 - name: Warn that this cluster fences nobody

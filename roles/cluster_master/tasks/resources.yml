@@ -36,7 +36,7 @@
   when: __sso_looked is failed
 
 - name: Refuse to continue without a master
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: >-
       the cluster has made none of its members the master within {{ sso_cluster_promotion_timeout | int }} s. See crm_mon --one-shot and
       journalctl -u pacemaker. The reasons are what the members say

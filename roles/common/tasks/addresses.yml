@@ -18,7 +18,7 @@
     _sso_host_is: wanted
 
 - name: Refuse an address that does not work
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: "{{ _sso_refusal_heading }}"
     reasons: "{{ ['on ' ~ _sso_last_proof._sso_source.host ~ ', '] | product(_sso_last_proof.problems | default([])) | map('join') }}"
   run_once: true

@@ -9,5 +9,5 @@
   register: __sso_database_listener
 
 - name: Refuse to listen where the SSO servers would not reach PostgreSQL
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ __sso_database_listener.problems }}"

@@ -1,6 +1,6 @@
 ---
 - name: Install PostgreSQL and what Ansible's modules need
-  holdfast.sso.packages:
+  holdfast.sso._packages:
     names: "{{ __sso_database_state.missing_packages }}"
     manager: "{{ _sso_os.package_manager }}"
 

@@ -16,7 +16,7 @@
   any_errors_fatal: true
 
 - name: Refuse an address of the database that cannot work
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       {{ '_cluster.addresses.database_errors' | holdfast.sso._decide(
            addresses=_sso_member_addresses, hostvars=hostvars, floating=sso_database_address | default('', true), interface=sso_cluster_interface) }}

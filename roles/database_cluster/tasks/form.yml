@@ -1,7 +1,7 @@
 ---
 # This happens before Pacemaker manages the database. Each step also works after an interrupted run.
 - name: Refuse to choose between hosts with databases
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       {{ _sso_data.with_databases | join(' and ') }} each have databases, but the
       cluster can have only one set of data. Remove the data that nobody needs (pg_dropcluster, pg_createcluster), and run this again

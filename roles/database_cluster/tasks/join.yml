@@ -15,7 +15,7 @@
   failed_when: false  # the next task reports this, with an explanation
 
 - name: Refuse a member without a copy
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: "{{ inventory_hostname }} has no copy of the database yet. See `systemctl status sso-database-clone` there, then run this again"
     reasons: "{{ __sso_cloned.stdout_lines or 'its journal is empty' }}"
   when: __sso_cloned.rc != 0

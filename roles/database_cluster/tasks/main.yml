@@ -19,7 +19,7 @@
   ansible.builtin.import_tasks: gather_state.yml
 
 - name: Refuse a run that the running cluster cannot complete
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ '_database.members.running_errors' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars, port=sso_database_port | int) }}"
   run_once: true
 
@@ -39,7 +39,7 @@
       ansible.builtin.import_tasks: gather_data_state.yml
 
     - name: Refuse a member that cannot take a copy
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: "{{ '_database.members.copy_errors' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars) }}"
       run_once: true
       when: not ansible_check_mode

@@ -66,7 +66,7 @@
       changed_when: false
 
     - name: Report which member does not follow
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: >-
           PostgreSQL on {{ inventory_hostname }} is neither primary nor follows it. Pacemaker says:
           {{ __sso_said.stdout_lines | select('search', 'sso-database') | map('trim') | join('; ') }}.

@@ -21,7 +21,7 @@
   run_once: true
 
 - name: Refuse to react, and list every reason
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: there is no reaction to the lost master, and nothing was changed
     reasons: "{{ _sso_event_answer.refusals }}"
   run_once: true
@@ -41,7 +41,7 @@
   changed_when: false
 
 - name: Refuse to react if the database was lost in the meantime
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       {{ _sso_status.item }} lost the SSO database while this run waited for the master. So it is not known whether the master is active, and
       nothing was changed. Bring the database back first

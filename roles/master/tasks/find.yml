@@ -20,7 +20,7 @@
     _sso_last_asked: "{{ __sso_search.results | default([]) | last | default({}) }}"
   block:
     - name: Refuse to go on without an active master
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: no server of the group sso_servers that answers follows an active master. status.yml shows what to do
       when: _sso_last_asked.server.state | default('') != 'attached'
 

@@ -19,7 +19,7 @@
   run_once: true
 
 - name: Refuse a restore that cannot work, and list every reason
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the restore was refused, and nothing was changed
     reasons: >-
       {{ '_master.restore.restore_errors' | holdfast.sso._decide(

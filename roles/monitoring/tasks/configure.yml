@@ -9,7 +9,7 @@
   loop: ["{{ sso_monitoring_directory }}", "{{ _sso_monitoring_tls }}", "{{ sso_monitoring_directory }}/dashboards"]
 
 - name: Install what makes the key of the certificate, on a host without our packages
-  holdfast.sso.packages:
+  holdfast.sso._packages:
     names: [python3-cryptography]
     manager: "{{ _sso_os.package_manager }}"
   when: not sso_monitoring_install | bool

@@ -8,6 +8,6 @@
     mode: "0755"
 
 - name: Install Prometheus and Alertmanager
-  holdfast.sso.packages:
+  holdfast.sso._packages:
     names: "{{ _sso_monitoring_packages }}"
     manager: "{{ _sso_os.package_manager }}"

@@ -1,7 +1,7 @@
 ---
 # A cluster replaces a lost master by itself. The listener must not interfere.
 - name: Refuse a topology in which the cluster promotes
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "with sso_topology {{ sso_topology | default('') }} the cluster replaces a lost master by itself: no event listener is needed"
   when: sso_topology | default('standby_promotion') != 'standby_promotion'
 

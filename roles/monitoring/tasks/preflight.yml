@@ -38,7 +38,7 @@
   register: __sso_monitoring_addresses
 
 - name: Refuse monitoring that cannot work, and list every reason
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       {{ '_monitoring.settings.find_errors' | holdfast.sso._decide(
            name=inventory_hostname, directory=sso_monitoring_directory,
@@ -75,5 +75,5 @@
       register: __sso_monitoring_proof
 
     - name: Refuse an address that this host does not reach
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: "{{ __sso_monitoring_proof.problems }}"

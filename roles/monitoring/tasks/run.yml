@@ -25,7 +25,7 @@
 
 # amtool prints values in quotes. Remove them from the message, because they may be secret.
 - name: Refuse a receiver that Alertmanager does not accept
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       Alertmanager does not accept sso_alertmanager_receiver: {{ __sso_monitoring_alertmanager.stdout | default('') | regex_replace('(?s)^.*?FAILED: ', '')
       | regex_replace('`[^`]*`|"[^"]*"', '********') | split | join(' ') }}. Write it as one of Alertmanager's receivers, without its name

@@ -35,7 +35,7 @@
   when: _sso_password_logs_in
 
 - name: Refuse a test that cannot fail
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: "sso_test passes with a wrong password, so the value of {{ sso_entry }} stays pending"
     reasons: "Next: make the test log in with the password in sso_values, and run this with -e sso_resume=true"
   when: _sso_password_errors.wrong | default(none) == ''
@@ -63,7 +63,7 @@
   when: not _sso_password_logs_in
 
 - name: Stop, and keep the pending value
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: "the change of {{ sso_entry }} is not complete"
     reasons: "{{ '_store.password.failure_reasons' | holdfast.sso._decide(entry=sso_entry, errors=_sso_password_errors, discard=_sso_password_discards) }}"
   when: not _sso_password_logs_in and (_sso_password_errors.old is truthy or not _sso_password_discards)

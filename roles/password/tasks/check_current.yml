@@ -9,7 +9,7 @@
     _sso_password_attempt: {name: current, file: sso_test, use: current}
 
 - name: Refuse a test that fails before the change
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: "the current value of {{ sso_entry }} does not log in, and nothing was changed"
     reasons:
       - "sso_test: {{ _sso_password_errors.current }}"

@@ -28,7 +28,7 @@
   ignore_errors: true  # otherwise a dead host would end the play
 
 - name: Refuse a value that would lock a host out
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: "this run has not changed the target, because a host could not take the new value of {{ sso_entry }}. It stays pending"
     reasons: >-
       {{ _sso_password_verdict.errors + '_store.password.stopped_service_errors' | holdfast.sso._decide(

@@ -19,6 +19,6 @@
   register: __sso_password_servers
 
 - name: Refuse to continue without an SSO server
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: "no SSO server can write, and {{ _sso_password_unfinished if _sso_password_claim else 'nothing was changed' }}"
     reasons: "{{ '_store.password.server_errors' | holdfast.sso._decide(results=__sso_password_servers.results) }}"

@@ -23,7 +23,7 @@
   ignore_errors: true  # otherwise a dead host would end the play
 
 - name: Fail if a host is locked out
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: "the target and Holdfast have the new value of {{ sso_entry }}, but these hosts do not work with it"
     reasons: "{{ _sso_password_verdict.errors }}"
     warnings: "{{ _sso_password_verdict.warnings }}"

@@ -1,6 +1,6 @@
 ---
 - name: Refuse what cannot work
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: refused, and nothing was changed
     reasons: >-
       {{ '_store.password.variable_errors' | holdfast.sso._decide(entry=sso_entry | string, files=_sso_password_files, accounts=_sso_password_accounts,
@@ -31,7 +31,7 @@
            own=dict(sso_control_dir=sso_control_dir | default(''), sso_pki_dir=sso_pki_dir | default(''), sso_environment=sso_environment | default(''))) }}
 
 - name: Name the readers that this run cannot ask
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: refused, and nothing was changed
     reasons: "{{ _sso_password_verdict.errors }}"
     warnings: "{{ _sso_password_verdict.warnings }}"

@@ -14,6 +14,6 @@
       register: __sso_password_values
   rescue:
     - name: Refuse to continue without the values
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: this run has not changed the target
         reasons: "{{ ansible_failed_result.msg }}"

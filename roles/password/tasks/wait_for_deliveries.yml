@@ -19,7 +19,7 @@
   ignore_unreachable: true
 
 - name: Refuse to change an account that may be in use
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: refused, and nothing was changed
     reasons: >-
       {{ '_store.password.delivery_errors' | holdfast.sso._decide(

@@ -1,6 +1,6 @@
 ---
 - name: Read the certificate, the CA and the public key that are on this host
-  holdfast.sso.tls_files:
+  holdfast.sso._tls_files:
     paths:
       - "{{ sso_certificate_directory }}/server.pem"
       - "{{ sso_certificate_directory }}/ca.pem"

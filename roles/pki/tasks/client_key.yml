@@ -18,7 +18,7 @@
   failed_when: false  # another server may work, and the next task reports it
 
 - name: Refuse a new key while the earlier ones may be valid
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: >-
       {{ inventory_hostname }} gets no certificate, because no server could revoke its earlier keys. That needs a login to one server that
       reaches the SSO database. Correct one of these causes, and run this again

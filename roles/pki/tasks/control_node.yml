@@ -2,13 +2,13 @@
 # Run this on all hosts of the environment before anything is changed. It checks whether this control node has the newest files of the
 # hosts' environment, and can keep new ones. Then it locks out other runs.
 - name: Refuse variables that YAML has changed, and names of hosts that cannot be in a certificate
-  holdfast.sso.role_variables:
+  holdfast.sso._role_variables:
     hosts: "{{ ansible_play_hosts_all }}"
     other_errors: "{{ '_pki.names.certificate_name_errors' | holdfast.sso._decide(hosts=ansible_play_hosts_all) }}"
   run_once: true
 
 - name: Check which CA this host trusts, and what opens the backups
-  holdfast.sso.tls_files:
+  holdfast.sso._tls_files:
     paths: "{{ _sso_files_to_compare }}"
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play

@@ -52,7 +52,7 @@
   notify: sso certificate changed
 
 - name: Install your private key, which is on the control node
-  holdfast.sso.secret_copy:
+  holdfast.sso._secret_copy:
     src: "{{ _sso_own_files.sources.key }}"
     dest: "{{ _sso_certificate_key }}"
     owner: "{{ sso_certificate_owner }}"

@@ -4,7 +4,7 @@
   run_once: true
   block:
     - name: Read the CA and the history of the backups on a few hosts
-      holdfast.sso.tls_files:
+      holdfast.sso._tls_files:
         paths: "{{ _sso_files_to_compare }}"
       vars:
         _sso_host_is: optional

@@ -11,5 +11,5 @@
            database_address=sso_database_address | default('', true)) }}
 
 - name: Refuse a host name that cannot be in a certificate, and wrong names of your own certificate files
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ _sso_own_files.errors }}"

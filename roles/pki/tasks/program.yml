@@ -1,7 +1,7 @@
 ---
 # Runs only on the control node, and logs in to no host.
 - name: Refuse to issue a certificate without the environment's CA
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       sso_certificate_source is "files", so your own CA issues the certificates of this environment: let it issue one for clients, with {{ sso_program }}
       as its first DNS name

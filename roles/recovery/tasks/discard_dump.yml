@@ -9,6 +9,6 @@
   when: not ansible_check_mode
 
 - name: Report that no dump was kept
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: no dump was kept
     reasons: the failure above says why

@@ -2,7 +2,7 @@
 # Checks in a temporary place on this host whether the environment could be recovered from its snapshot and from its dump, and writes a report.
 # Nothing in the environment changes.
 - name: Refuse check mode
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "a drill must write to its scratch place, and it changes nothing in the environment: run it without --check"
   when: ansible_check_mode
 
@@ -38,7 +38,7 @@
     _sso_drills_dump: "{{ sso_snapshot in ['', 'none'] and (_sso_pair_directory != '' or _sso_choice.source == '') }}"
 
 - name: Refuse a drill that has nothing to test
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       there is no dump with its backup in {{ _sso_environment_backup_dir }} of this control node, or no backup of the master secret in
       {{ _sso_backup_dir }}: make both with backup_environment.yml{{ '. No snapshot can be tested: ' ~ _sso_choice.reason if _sso_choice.reason else '' }}

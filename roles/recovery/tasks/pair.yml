@@ -13,7 +13,7 @@
         _sso_secret_protection: "{{ _sso_pair_secret.protection }}"
 
     - name: Refuse a backup that cannot be opened for a test
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: "{{ _sso_opener.error }}. Without it, the role cannot test that the backup opens this dump: provide it, and run this again"
       when: _sso_opener.error != ''
 

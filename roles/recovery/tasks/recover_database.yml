@@ -61,7 +61,7 @@
       failed_when: false  # the next task reports it, with the names of the files on the control node
 
     - name: Refuse a backup that does not open it
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the recovery was refused, and there is no environment yet
         reasons: >-
           {{ _sso_recover_secret }} does not open {{ _sso_recover_dump }}:
@@ -70,14 +70,14 @@
       when: __sso_recovery_proof.rc != 0
 
     - name: Refuse the folder of another environment
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the recovery was refused. Take the CA of this folder off the new hosts (docs/operations/removal.md)
         reasons: >-
           {{ '_folder.environment_id.recovery_folder_errors' | holdfast.sso._decide(
                backup_dir=_sso_backup_dir, environment_id=(__sso_recovery_proof.stdout | from_json).environment_id) }}
 
     - name: Refuse rows without signatures, unless they are to be adopted
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the recovery was refused, and there is no environment yet
         reasons: "{{ _sso_unsigned_reasons }}"
       when: (__sso_recovery_proof.stdout | from_json).unsigned and not _sso_adopts
@@ -98,7 +98,7 @@
       when: _sso_groups_needed | length > 0
 
     - name: Refuse the recovery if the new hosts lack groups
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: "the recovery was refused, and there is no environment yet: some groups that have rights do not exist on the new hosts"
         reasons: >-
           {{ _sso_groups_missing | list

@@ -48,7 +48,7 @@
   when: sso_database_engine == 'postgresql' and inventory_hostname == _sso_recovered_place
 
 - name: Refuse a recovery that cannot work, and list every reason
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the recovery was refused, and nothing was changed
     reasons: >-
       {{ '_recovery.checks.recovery_errors' | holdfast.sso._decide(

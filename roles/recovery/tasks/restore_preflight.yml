@@ -22,7 +22,7 @@
   run_once: true
 
 - name: Refuse a restore that cannot work, and list every reason
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the restore was refused, and nothing was changed
     reasons: "{{ _sso_restore.errors }}"
   run_once: true

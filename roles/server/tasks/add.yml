@@ -10,7 +10,7 @@
     _sso_reads_revocations: true
 
 - name: Refuse an addition that cannot work
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the addition was refused, and nothing was changed
     reasons: >-
       {{ '_model.servers.addition_errors' | holdfast.sso._decide(host=sso_new_server | default('', true), groups=groups, looks=_sso_infos)
@@ -32,7 +32,7 @@
         _sso_platform_heading: the addition was refused, and nothing was changed
 
     - name: Refuse a new machine under the name of an enrolled server
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the addition was refused, and nothing was changed
         reasons: >-
           {{ '_checks.removed_servers.rebuilt_server_errors' | holdfast.sso._decide(

@@ -24,7 +24,7 @@
   run_once: true
 
 - name: Refuse the next step of the CA
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the step "{{ sso_ca_to }}" was refused; the replacement of the CA stays in the step "{{ _sso_ca_step or 'none' }}"
     reasons: >-
       {{ '_pki.rollover.ca_step_errors' | holdfast.sso._decide(
@@ -42,7 +42,7 @@
   when: sso_certificate_source != 'environment_ca' or _sso_ca_step_is_due
 
 - name: Warn that a replacement is under way already
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: []
     warnings:
       - >-

@@ -1,6 +1,6 @@
 ---
 - name: Refuse variables that YAML has changed
-  holdfast.sso.role_variables:
+  holdfast.sso._role_variables:
     hosts: "{{ ansible_play_hosts_all }}"
   run_once: true
 

@@ -1,6 +1,6 @@
 ---
 - name: Refuse to begin without files, or with two files of the same name
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       sso_original_files must name files of Enterprise Single Sign-On on this control node, and no two with the same name:
       -e sso_original_files=applications.xml,mappings.xml
@@ -31,7 +31,7 @@
       check_mode: false
 
     - name: Copy them to the server
-      holdfast.sso.secret_copy:
+      holdfast.sso._secret_copy:
         src: "{{ item }}"
         dest: "{{ _sso_on_server }}/{{ item | basename }}"
         lifetime: "{{ _sso_lifetime }}"
@@ -41,7 +41,7 @@
       check_mode: false
 
     - name: Copy the password of encrypted exports to the server
-      holdfast.sso.secret_copy:
+      holdfast.sso._secret_copy:
         src: "{{ sso_original_passphrase_file | holdfast.sso.full_path }}"
         dest: "{{ _sso_on_server }}/.password"
         lifetime: "{{ _sso_lifetime }}"
@@ -51,7 +51,7 @@
       check_mode: false
 
     - name: Copy the key of a running server's export to the server
-      holdfast.sso.secret_copy:
+      holdfast.sso._secret_copy:
         src: "{{ sso_original_identity_file | holdfast.sso.full_path }}"
         dest: "{{ _sso_on_server }}/.key"
         lifetime: "{{ _sso_lifetime }}"

@@ -1,6 +1,6 @@
 ---
 - name: Build ssod on the control node
-  holdfast.sso.wheelhouse:
+  holdfast.sso._wheelhouse:
     platforms: "{{ ansible_play_hosts | map('extract', hostvars, ['_sso_host', 'found', 'platform']) }}"
     cache: "{{ sso_wheelhouse }}"
     python: "{{ sso_wheelhouse_python }}"

@@ -14,7 +14,7 @@
   when: sso_topology == 'cluster' or (sso_topology == 'database_cluster' and sso_database_engine != 'external')
 
 - name: Refuse a removal that cannot work
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the removal was refused, and nothing was changed
     reasons: >-
       {{ '_model.servers.removal_errors' | holdfast.sso._decide(

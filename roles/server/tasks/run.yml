@@ -22,7 +22,7 @@
   register: __sso_service
 
 - name: Refuse to restart any server if one would lose its only keyring
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ _sso_services | map(attribute='refusal') }}"
   run_once: true
 

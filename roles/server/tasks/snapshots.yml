@@ -15,7 +15,7 @@
   when: _sso_host.snapshot_directories is truthy
 
 - name: Install rclone
-  holdfast.sso.packages:
+  holdfast.sso._packages:
     names: "{{ _sso_os.rclone_packages }}"
     manager: "{{ _sso_os.package_manager }}"
   when: _sso_host.lacks_rclone
@@ -39,7 +39,7 @@
 
     # The configuration is last, because ssod may start rclone at any moment.
     - name: Install the configuration of rclone, and its files
-      holdfast.sso.secret_copy:
+      holdfast.sso._secret_copy:
         src: "{{ item }}"
         dest: "{{ _sso_rclone_config if item == _sso_host.rclone_config else _sso_rclone_directory ~ '/' ~ item | basename }}"
         owner: root

@@ -67,7 +67,7 @@ def test_secrets_are_hidden_in_later_tasks_and_other_values_are_not(rig: Rig, tm
         {"holdfast.sso.credential_mapping": {**payroll, "principal": "user:bob", "external_id": "B", "credentials": {"password": "secret-of-bob"}}},
         {"holdfast.sso._password_change": {**socket, "entry": "payroll/changed", "step": "read"}, "no_log": True},
         {"holdfast.sso.master_secret_backup": {**socket, "path": f"{tmp_path}/backup.age", "passphrase_file": f"{tmp_path}/on-host"}},
-        {"holdfast.sso.passphrase": {"path": "made", "encrypted_like": "ca.key"}},
+        {"holdfast.sso._passphrase": {"path": "made", "encrypted_like": "ca.key"}},
         {"debug": {"msg": [*(f"<{each}>" for each in secrets + public), "{{ lookup('file', 'made') }}"]}},
     ]
     code, output = play(tmp_path, tasks, "-vvv", "--diff")

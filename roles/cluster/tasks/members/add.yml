@@ -50,7 +50,7 @@
       failed_when: false  # the next task reports this, with an explanation
 
     - name: Refuse to go on without the new member
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: >-
           {{ _sso_member_step.member }} has not joined the cluster: see journalctl -u corosync there, and that UDP port 5405 is open between the
           members. Then run this again

@@ -12,7 +12,7 @@
   run_once: true
 
 - name: Refuse to give up the old cluster, and list every reason
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the rebuild was refused
     reasons: "{{ _sso_rebuild.errors + _sso_cluster_errors }}"
   run_once: true

@@ -28,5 +28,5 @@
         state: absent
 
     - name: Refuse to stop the member
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: no other member has taken over from {{ _sso_member_step.member }}, so it stays in the cluster. See crm_mon --one-shot --failcounts

@@ -22,6 +22,6 @@
   no_log: true
 
 - name: Refuse a fence device that accepts them
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the rebuild was refused, and the old cluster is unchanged
     reasons: "{{ '_cluster.rebuild.old_fence_errors' | holdfast.sso._decide(lost=_sso_lost_members, results=__sso_old_devices.results | default([])) }}"

@@ -11,7 +11,7 @@
       when: _sso_copy.host is defined
 
     - name: Refuse a missing directory
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: >-
           {{ _sso_copy.host | default('the control node') }} has no directory {{ _sso_copy.directory }} for a copy of the backup: mount or make
           it, or take it out of sso_backup_copies. The backup itself is made and verified

@@ -1,6 +1,6 @@
 ---
 - name: Make a passphrase for backups, if there is none
-  holdfast.sso.passphrase:
+  holdfast.sso._passphrase:
     path: "{{ _sso_backup_passphrase_file }}"
     encrypted_like: "{{ _sso_ca_key_file }}"
   run_once: true
@@ -24,7 +24,7 @@
         mode: "2710"
 
     - name: Copy the passphrase to the master, into memory
-      holdfast.sso.secret_copy:
+      holdfast.sso._secret_copy:
         src: "{{ _sso_backup_passphrase_file }}"
         dest: "{{ _sso_credential_on_host }}"
         lifetime: "{{ _sso_secret_lifetime }}"
@@ -67,7 +67,7 @@
       changed_when: false
 
 - name: Copy the backup to the control node, and compare it with the verified one
-  holdfast.sso.backup_fetch:
+  holdfast.sso._backup_fetch:
     backup: "{{ __sso_backup.backup }}"
     directory: "{{ _sso_backup_dir }}"
     prefix: "{{ _sso_environment_in_file }}"

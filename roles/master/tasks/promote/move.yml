@@ -28,7 +28,7 @@
       changed_when: false
 
     - name: Refuse to report success
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the cluster has not made {{ _sso_candidate }} the master within {{ sso_cluster_promotion_timeout | int }} s
         reasons: "{{ ['the cluster reports:'] + __sso_cluster_report.stdout_lines + [__sso_move.msg | default('')] }}"
   always:

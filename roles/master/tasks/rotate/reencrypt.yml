@@ -21,7 +21,7 @@
   register: __sso_renewed
 
 - name: Refuse to leave values under a retired secret
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: >-
       {{ __sso_renewed.rotation.left }} values are still under a retired secret, so it stays in the keyring.
       {{ 'These cannot be decrypted, so write them again: ' ~ __sso_renewed.rotation.damaged ~ '. Then run' if __sso_renewed.rotation.damaged

@@ -1,7 +1,7 @@
 ---
 # With --limit, all hosts of this run may be new, although the environment exists.
 - name: Check which CA the environment has on other hosts
-  holdfast.sso.tls_files:
+  holdfast.sso._tls_files:
     paths: "{{ _sso_files_to_compare }}"
   vars:
     _sso_host_is: optional

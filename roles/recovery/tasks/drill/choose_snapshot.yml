@@ -36,6 +36,6 @@
            listing=__sso_listed.stdout | default(''), abouts=_sso_abouts) }}
 
 - name: Refuse a snapshot that cannot be found
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "{{ sso_snapshot }} cannot be tested: {{ _sso_choice.reason }}"
   when: sso_snapshot != '' and _sso_choice.source == ''

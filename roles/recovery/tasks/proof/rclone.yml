@@ -6,7 +6,7 @@
   register: __sso_rclone_files
 
 - name: Copy the configuration of rclone and its files to the host, into memory
-  holdfast.sso.secret_copy:
+  holdfast.sso._secret_copy:
     src: "{{ item }}"
     # With a slash at the end, the directory is made.
     dest: "{{ _sso_credentials_on_host }}/{{ 'rclone.conf' if item == _sso_rclone_config else 'rclone.d/' }}"

@@ -14,21 +14,21 @@
         _sso_kept_in: "{{ '' if ansible_check_mode else _sso_unpacked_dir }}"
 
     - name: Refuse a snapshot that cannot be recovered
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the recovery was refused, and nothing was changed
         reasons: >-
           {{ '_recovery.snapshot_source.snapshot_faults' | holdfast.sso._decide(source=_sso_recover_snapshot, variable='sso_recover_snapshot',
                fetch=__sso_snapshot_fetch, proof=_sso_proof) }}
 
     - name: Refuse the folder of another environment
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the recovery was refused, and nothing was changed
         reasons: >-
           {{ '_folder.environment_id.recovery_folder_errors' | holdfast.sso._decide(
                backup_dir=_sso_backup_dir, environment_id=_sso_proof.proof.environment_id) }}
 
     - name: Refuse rows without signatures, unless they are to be adopted
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the recovery was refused, and nothing was changed
         reasons: "{{ _sso_unsigned_reasons }}"
       when: _sso_proof.proof.unsigned and not _sso_adopts

@@ -24,7 +24,7 @@
       failed_when: false  # the next task gives the cause
 
     - name: Refuse a host that cannot run the unit
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the recovery was refused, and nothing was changed
         reasons: >-
           systemd on {{ inventory_hostname }} cannot run the unit that opens the backup (status {{ __sso_tried_unit.rc }}; journalctl -u

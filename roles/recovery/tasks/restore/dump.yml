@@ -17,7 +17,7 @@
              + [_sso_restore.server]) | first }}
   block:
     - name: Refuse files that cannot be opened
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the restore was refused, and nothing was changed
         reasons:
           - "{{ '' if _sso_proved_engine else _sso_restore_dump ~ ' is neither a dump of PostgreSQL (pg_dump --format=custom) nor an SQLite database' }}"
@@ -37,7 +37,7 @@
       when: inventory_hostname == _sso_proving_host
 
     - name: Refuse a dump that does not open
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         heading: the restore was refused, and the SSO database was not changed
         reasons: "{{ hostvars[_sso_proving_host]._sso_proof.refused | default('') | regex_replace('^(ssoctl: )+', _sso_restore_dump ~ ' is refused: ') }}"
       run_once: true

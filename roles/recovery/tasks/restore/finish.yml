@@ -46,13 +46,13 @@
   delay: 1
 
 - name: Fail if a server that answers does not reach the database
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the SSO database is restored, but {{ inventory_hostname }} serves old values. See `ssoctl status` there, and run this again
     reasons: it does not reach the database
   when: not __sso_connected.database.reachable | default(true)
 
 - name: Fail if a server that answers cannot encrypt and decrypt
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the SSO database is restored, but these servers do not work. See `ssoctl status` there, and run this again
     reasons: "{{ ('_model.servers.server_states' | holdfast.sso._decide(info=__sso_tested)).unproved }}"
   run_once: true

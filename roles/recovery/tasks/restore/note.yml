@@ -1,6 +1,6 @@
 ---
 - name: Refuse rows without signatures, unless they are to be adopted
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the restore was refused, and the SSO database was not changed
     reasons: "{{ _sso_unsigned_reasons }}"
   run_once: true

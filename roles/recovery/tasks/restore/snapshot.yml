@@ -40,7 +40,7 @@
   run_once: true
 
 - name: Refuse to guess which snapshot is the right one
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the restore was refused, and nothing was changed
     reasons: "{{ _sso_chosen.errors }}"
   run_once: true
@@ -57,7 +57,7 @@
   when: inventory_hostname == _sso_restore.server
 
 - name: Refuse a snapshot that has no good copy
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     heading: the restore was refused, and nothing was changed
     reasons: "{{ _sso_reasons + _sso_chosen.warnings + [_sso_other_key if _sso_reasons | join is search('another passphrase') else _sso_older] }}"
   vars:

@@ -1,7 +1,7 @@
 ---
 # For the role client, which has read the state of the host. It gets the same build as a server, without the packages that only ssod needs.
 - name: Build ssoctl on the control node
-  holdfast.sso.wheelhouse:
+  holdfast.sso._wheelhouse:
     platforms: >-
       {{ ansible_play_hosts | difference(groups['sso_servers']) | map('extract', hostvars, ['__sso_client_probe', 'host', 'platform']) | select('defined') }}
     cache: "{{ sso_wheelhouse }}"
@@ -13,7 +13,7 @@
   register: __sso_built
 
 - name: Install a Python for ssoctl
-  holdfast.sso.packages:
+  holdfast.sso._packages:
     names: "{{ __sso_client_probe.host.platform.os.python_packages }}"
     manager: "{{ __sso_client_probe.host.platform.os.package_manager }}"
   when: __sso_client_probe.host.platform.lacks_python

@@ -4,7 +4,7 @@
   when: _sso_plan.opens_firewalls
 
 - name: Install the packages that ssod needs
-  holdfast.sso.packages:
+  holdfast.sso._packages:
     names: "{{ _sso_host.missing_packages }}"
     manager: "{{ _sso_os.package_manager }}"
   when: _sso_host.missing_packages is truthy

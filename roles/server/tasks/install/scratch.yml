@@ -6,7 +6,7 @@
   register: __sso_scratch_host
 
 - name: Build ssod on the control node
-  holdfast.sso.wheelhouse:
+  holdfast.sso._wheelhouse:
     platforms: ["{{ __sso_scratch_host.host.platform }}"]
     cache: "{{ sso_wheelhouse }}"
     python: "{{ sso_wheelhouse_python }}"
@@ -20,14 +20,14 @@
     _sso_packages: "{{ __sso_scratch_host.host.platform.os }}"
   block:
     - name: Refuse to install a package in check mode
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: >-
           {{ inventory_hostname }} needs a Python for ssod to open the snapshot, and --check installs nothing: run `{{ _sso_packages.package_manager }} install
           {{ _sso_packages.python_packages | join(' ') }}` there, or run this without --check
       when: ansible_check_mode
 
     - name: Install a Python for ssod
-      holdfast.sso.packages:
+      holdfast.sso._packages:
         names: "{{ _sso_packages.python_packages }}"
         manager: "{{ _sso_packages.package_manager }}"
 

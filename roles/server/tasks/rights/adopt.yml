@@ -13,7 +13,7 @@
   run_once: true
 
 - name: Refuse to go on without a server that can sign
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "no rights were adopted: no server of this run has the master secret and reaches the SSO database. Run this again when one does"
   run_once: true
   when: _sso_adopting_server == ''

@@ -12,7 +12,7 @@
         as_standby: true
 
     - name: Refuse variables that cannot work
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: "{{ _sso_host.errors }}"
       when: _sso_host.found is falsy
 
@@ -46,7 +46,7 @@
       when: _sso_relies_on_master
 
     - name: Refuse to restart a server that might lose its only keyring
-      holdfast.sso.refuse:
+      holdfast.sso._refuse:
         reasons: "the master was lost during this run, so {{ inventory_hostname }} was not restarted: run this again, which then uses the backup"
       when: _sso_relies_on_master and 'active' not in __sso_before_restart.everywhere.servers | map(attribute='mastership')
 

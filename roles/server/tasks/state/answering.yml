@@ -10,7 +10,7 @@
     _sso_host_is: wanted
 
 - name: Refuse to continue if no host answers
-  holdfast.sso.refuse:
+  holdfast.sso._refuse:
     reasons: "none of {{ ansible_play_hosts_all | join(', ') }} answers: {{ __sso_answering.msg | default('') }}"
   when: ansible_play_hosts_all | map('extract', hostvars, '__sso_answering') | rejectattr('unreachable', 'defined') | length == 0
 

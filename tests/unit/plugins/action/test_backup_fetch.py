@@ -22,7 +22,7 @@ def fetch(tmp_path: pathlib.Path, content: str, *arguments: str) -> str:
     (tmp_path / "b.age").write_text(content)
     (tmp_path / "about").write_text("{}")
     backup = {"path": str(tmp_path / "b.age"), "about_path": str(tmp_path / "about"), "current_key_id": "k1", "sha256": SHA256}
-    task = {"holdfast.sso.backup_fetch": {"backup": backup, "directory": "kept", "prefix": "production"}}
+    task = {"holdfast.sso._backup_fetch": {"backup": backup, "directory": "kept", "prefix": "production"}}
     (tmp_path / "play.json").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]))
     command = [sys.executable, "-m", "ansible", "playbook", "play.json", *arguments]
     return subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stdout

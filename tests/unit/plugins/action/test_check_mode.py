@@ -24,7 +24,7 @@ def test_check_mode_writes_no_passphrase_no_ca_and_no_revocation(tmp_path: pathl
     (pki / "ca.key").write_bytes(key)
     (pki / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, datetime.datetime.now(datetime.UTC)))
     tasks = [
-        {"holdfast.sso.passphrase": {"path": "pki/passphrase", "encrypted_like": "pki/ca.key"}},
+        {"holdfast.sso._passphrase": {"path": "pki/passphrase", "encrypted_like": "pki/ca.key"}},
         {"holdfast.sso.ca": {"act": "make", "pki_dir": "pki", "name": "next", "environment": "e", "days": 100}},
         {"holdfast.sso.ca": {"act": "revoke", "pki_dir": "pki", "revoked": [{"serial": "1f", "revoked_at": "2026-01-02T03:04:05Z"}]}},
     ]

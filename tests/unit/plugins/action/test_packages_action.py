@@ -10,7 +10,7 @@ import pathlib
 import re
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.action.packages import new_lists_can_help
+from ansible_collections.holdfast.sso.plugins.action._packages import new_lists_can_help
 
 ROLES = pathlib.Path(__file__).resolve().parents[4] / "roles"
 # What ansible.builtin.apt says, and whether new lists can help.

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.medium
 
 def test_passphrase_is_written_where_the_playbook_was_started(tmp_path: pathlib.Path) -> None:
     (tmp_path / "plays").mkdir()
-    task = "holdfast.sso.passphrase: {path: passphrase, encrypted_like: ca.key}"
+    task = "holdfast.sso._passphrase: {path: passphrase, encrypted_like: ca.key}"
     (tmp_path / "plays/play.yml").write_text(f"- hosts: localhost\n  gather_facts: false\n  tasks:\n    - {task}\n")
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "localhost,", "plays/play.yml"]
     result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)

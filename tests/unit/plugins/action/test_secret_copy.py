@@ -18,7 +18,7 @@ pytestmark = pytest.mark.medium
 def test_mode_without_quotes_is_octal(tmp_path: pathlib.Path) -> None:
     """Without quotes, YAML reads 0640 as the number 416. As text, that mode would let everybody write the file."""
     (tmp_path / "secret").write_text("a canary\n")
-    task = f"holdfast.sso.secret_copy:\n        src: secret\n        dest: {tmp_path}/copy\n        mode: 0640\n"
+    task = f"holdfast.sso._secret_copy:\n        src: secret\n        dest: {tmp_path}/copy\n        mode: 0640\n"
     (tmp_path / "play.yml").write_text(f"- hosts: localhost\n  connection: local\n  gather_facts: false\n  tasks:\n    - {task}")
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "localhost,", "-e", f"ansible_python_interpreter={sys.executable}", "play.yml"]
     result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)

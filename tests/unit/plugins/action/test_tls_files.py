@@ -26,7 +26,7 @@ def test_files_are_returned_without_the_private_key_and_without_the_text_of_a_lo
     (tmp_path / "shell").chmod(0o755)
     paths = [str(tmp_path / name) for name in ("server.key", "missing.pem", "it's a.pem")]
     tasks = [
-        {"holdfast.sso.tls_files": {"paths": paths}, "register": "found", "vars": {"ansible_shell_executable": str(tmp_path / "shell")}},
+        {"holdfast.sso._tls_files": {"paths": paths}, "register": "found", "vars": {"ansible_shell_executable": str(tmp_path / "shell")}},
         {"ansible.builtin.copy": {"content": "{{ found.stdout }}", "dest": str(tmp_path / "found")}},
     ]
     play = {"hosts": "localhost", "gather_facts": False, "vars": {"ansible_pipelining": pipelining}, "tasks": tasks}

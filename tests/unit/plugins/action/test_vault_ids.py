@@ -19,7 +19,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 pytestmark = pytest.mark.slow
 TASKS = {
-    "passphrase": {"holdfast.sso.passphrase": {"path": "passphrase", "encrypted_like": "pki/ca.key"}},
+    "passphrase": {"holdfast.sso._passphrase": {"path": "passphrase", "encrypted_like": "pki/ca.key"}},
     "pki/next.key": {"holdfast.sso.ca": {"act": "make", "pki_dir": "pki", "name": "next", "environment": "e", "days": 100}},
     "billing/client.key": {
         "holdfast.sso.program_certificate": {"program": "billing", "servers": [], "directory": "billing", "pki_dir": "pki", "days": 90, "renew_days": 30}

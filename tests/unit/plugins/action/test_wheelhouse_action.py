@@ -17,8 +17,8 @@ pytestmark = pytest.mark.medium
 
 
 def build(directory: pathlib.Path, python: pathlib.Path) -> subprocess.CompletedProcess[str]:
-    platform = {"python": "3.13", "architecture": "x86_64", "wheelhouse": "3.13 x86_64"}
-    task = {"holdfast.sso.wheelhouse": {"platforms": [platform, platform], "cache": "cache", "python": str(python)}}
+    platform = {"python": "3.13", "architecture": "x86_64"}
+    task = {"holdfast.sso._wheelhouse": {"platforms": [platform, platform], "cache": "cache", "python": str(python)}}
     play = {"hosts": "localhost", "gather_facts": False, "environment": {"PIP_INDEX_URL": "https://index.example.com"}, "tasks": [task]}
     (directory / "play.json").write_text(json.dumps([play]))
     return subprocess.run([sys.executable, "-m", "ansible", "playbook", "play.json"], cwd=directory, capture_output=True, text=True, check=False)

@@ -97,7 +97,7 @@ def test_recovery_needs_an_empty_folder_or_its_own(folder: Folder, environment_i
     folder.add_backup("staging", is_on_server=False)
     arguments = f"backup_dir='{folder.passphrase.parent}', environment_id='{environment_id}'"
     reasons = f"{{{{ '_folder.environment_id.recovery_folder_errors' | holdfast.sso._decide({arguments}) }}}}"
-    result, printed = folder.run_task({"holdfast.sso.refuse": {"reasons": reasons}})
+    result, printed = folder.run_task({"holdfast.sso._refuse": {"reasons": reasons}})
     assert (result, "belongs to staging" in printed) == (code, code == 2)
 
 

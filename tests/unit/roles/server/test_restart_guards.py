@@ -26,7 +26,7 @@ def is_refused_before_the_restart(file: str, variables: Fields) -> bool:
     """Whether the first task that refuses for the keyring runs. It must come before the restart."""
     loader = DataLoader()
     tasks = list(flatten(loader.load_from_file(str(TASKS / file), trusted_as_template=True)))
-    guard = next(each for each in tasks if "holdfast.sso.refuse" in each and "its only keyring" in each["name"])
+    guard = next(each for each in tasks if "holdfast.sso._refuse" in each and "its only keyring" in each["name"])
     restart = next(each for each in tasks if "holdfast.sso._ssod_service" in each)
     assert tasks.index(guard) < tasks.index(restart)
     templar = Templar(loader, {**guard.get("vars", {}), **variables})

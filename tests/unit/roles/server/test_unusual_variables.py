@@ -13,7 +13,7 @@ import sys
 
 import pytest
 import yaml
-from ansible_collections.holdfast.sso.plugins.action.role_variables import ROLES_DIR, load_variable_specs, variables_with_default
+from ansible_collections.holdfast.sso.plugins.action._role_variables import ROLES_DIR, load_variable_specs, variables_with_default
 
 HOST = {"platform": {"python": "3.11", "has_systemd": True, "user": "root", "name": "Debian", "distribution": "debian 12", "os": {}}, "parts": []}
 

@@ -15,7 +15,7 @@ import typing as t
 
 import pytest
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.holdfast.sso.plugins.action.role_variables import (
+from ansible_collections.holdfast.sso.plugins.action._role_variables import (
     NON_ROLE_VARIABLES,
     VARIABLE_RANGES,
     load_variable_specs,
@@ -156,7 +156,7 @@ def test_variables_are_checked_wherever_they_are_set(tmp_path: pathlib.Path) -> 
     )
     (tmp_path / "play.yml").write_text(
         "- hosts: all\n  gather_facts: false\n  vars: {sso_new_master: 007, sso_rotate: yes}\n  tasks:\n"
-        "    - holdfast.sso.role_variables: {hosts: '{{ ansible_play_hosts_all }}'}\n      run_once: true\n"
+        "    - holdfast.sso._role_variables: {hosts: '{{ ansible_play_hosts_all }}'}\n      run_once: true\n"
     )
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "a.yml", "-i", "b.ini", "play.yml", "-e", '{"sso_index_url": 0470}', "-e", "x=1"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
@@ -184,7 +184,7 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
         "all: {hosts: {h1: {sso_port: , sso_control_dir: '', sso_administrators: }}, vars: {sso_environment: , sso_page_listen: , sso_fence_agent: ,"
         " sso_database_host: , sso_address: '{{ ansible_facts.x.y }}:1', sso_event_port: 70000, sso_backup_shares: {treshold: 2}}}\n"
     )
-    (tmp_path / "play.yml").write_text("- hosts: all\n  gather_facts: false\n  tasks: [{holdfast.sso.role_variables: {hosts: [h1]}}]\n")
+    (tmp_path / "play.yml").write_text("- hosts: all\n  gather_facts: false\n  tasks: [{holdfast.sso._role_variables: {hosts: [h1]}}]\n")
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "a.yml", "play.yml"]
     result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     empty = [line.split()[0].strip('"') for line in result.stdout.splitlines() if "has no value. Next: write one" in line]
@@ -197,7 +197,7 @@ def test_a_variable_without_a_value_does_not_replace_its_default(tmp_path: pathl
 @pytest.mark.parametrize(("entry_point", "refused"), [(None, []), ("password/main", ["sso_test"]), ("server/import_variables", ["sso_config.version"])])
 def test_variables_of_another_job_may_be_the_users_own(tmp_path: pathlib.Path, entry_point: str | None, refused: list[str]) -> None:
     (tmp_path / "a.yml").write_text("all: {hosts: {h1: {sso_test: no, sso_config: {version: 1.10}, sso_principal: 007, sso_newer_rows: }}}\n")
-    task = {"holdfast.sso.role_variables": {"hosts": ["h1"], "entry_point": entry_point}}
+    task = {"holdfast.sso._role_variables": {"hosts": ["h1"], "entry_point": entry_point}}
     (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "a.yml", "play.yml"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
@@ -271,7 +271,7 @@ runpy.run_module("ansible", run_name="__main__")
     "task",
     [
         "holdfast.sso.credential_mapping: {socket: none.sock, application: a, principal: 'user:b', credentials: {password: 0470}}",
-        "{holdfast.sso.role_variables: {hosts: []}, vars: {sso_environment: 0470}}",
+        "{holdfast.sso._role_variables: {hosts: []}, vars: {sso_environment: 0470}}",
     ],
     ids=["module", "role variable"],
 )

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Installs packages with the host's package manager."""
+"""Installs packages with the host's package manager.
+
+Installs packages without those that they only recommend. It upgrades no package that is installed. apt fetches new package lists only if
+the old ones fail.
+
+Options:
+  names           The packages.
+  manager         The host's package manager.
+  start_services  Whether apt may start the services of the packages. dnf starts none.
+"""
 
 from __future__ import annotations
 

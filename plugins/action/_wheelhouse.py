@@ -2,7 +2,21 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds a wheelhouse on the control node for each kind of host, with roles/server/files/wheelhouse."""
+"""Builds a wheelhouse on the control node for each kind of host, with roles/server/files/wheelhouse.
+
+Builds one archive for each combination of Python and architecture, unless the cache has it.
+
+Options:
+  platforms          The `host.platform` of host_state, for each host.
+  cache              The `sso_wheelhouse`.
+  python             The `sso_wheelhouse_python`.
+  with_dependencies  If `false`, the hosts get the dependencies of `ssod` from a package index.
+  archive            The `sso_wheelhouse_archive`. If it is not empty, the task takes all packages from it, and does not run pip.
+  for_client         Whether to include only the packages that `ssoctl` needs on a client.
+
+Result:
+  wheelhouses  For each platform, such as `3.13 x86_64`, the `archive`, the `version` of `ssod`, its `directory` on a host, and its `sha256`.
+"""
 
 from __future__ import annotations
 

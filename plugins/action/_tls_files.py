@@ -2,7 +2,18 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prints the TLS files of a host with its shell. A module would take several times as long, mostly to be packed and started."""
+"""Prints the TLS files of a host with its shell. A module would take several times as long, mostly to be packed and started.
+
+Returns the permissions and the content of each file that exists. For a file whose name ends with `.key`, it returns only the public key. If
+the host has no `openssl`, it returns no content for it. For a backup, whose name ends with `.age`, it returns only the beginning of the
+header, in base64.
+
+Options:
+  paths  The files.
+
+Result:
+  stdout  For each file, the line `== MODE OWNER GROUP PATH`, and then its content.
+"""
 
 from __future__ import annotations
 

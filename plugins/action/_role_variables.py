@@ -2,7 +2,21 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks the variables of this collection's roles. plugin_utils/_checks/yaml_values.py decides which values were changed."""
+"""Checks the variables of this collection's roles. plugin_utils/_checks/yaml_values.py decides which values were changed.
+
+Without quotes, YAML reads `0470` as the number 312, `on` as true, and `12:30:45` as 45045. The task fails if a variable of this
+collection's roles has such a value and should have text. The message names the variable and its place, but not the value. A number that is
+written as usual, such as `2026`, is accepted as text. Variables that should have a number are checked for numbers such as `07443`, which
+YAML reads as 3875. The task also fails if a variable without a value replaces a default, if a number is outside its limits, and if a
+dictionary has a key that its role does not know. The message then names the most similar key. The task warns of a variable with nearly the
+name of one of this collection's variables. The roles use this module.
+
+Options:
+  hosts         Hosts whose variables are checked.
+  other_errors  More reasons to refuse the run. They are printed together with those that the task finds.
+  entry_point   Also check the variables that only this job uses, such as those of `password/main`. Other playbooks ignore them, because a user's
+                own variable may have such a name.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Takes the environment's lock, for playbooks that change the environment and need none of its files."""
+"""Takes the environment's lock, for playbooks that change the environment and need none of its files.
+
+Takes the environment's lock on the control node, as control_node does. The lock ends with this run of Ansible. The task fails and names the
+other run if that has the lock. In check mode, it does nothing.
+
+Options:
+  control_dir  The `sso_control_dir`.
+  pki_dir      The `sso_pki_dir`. If it is outside of `control_dir`, it has the lock.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,23 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copies a secret file to a host. If ansible-vault has encrypted the file, it is never decrypted on a disk of the control node."""
+"""Copies a secret file to a host. If ansible-vault has encrypted the file, it is never decrypted on a disk of the control node.
+
+Copies a file like `ansible.builtin.copy`. If ansible-vault has encrypted the file, the module decrypts it only in memory, never on a disk
+of the control node. The result contains neither the content nor its checksum.
+
+Options:
+  src       The file on the control node. The module looks for a relative path in the same places as `ansible.builtin.copy`.
+  dest      The file on the host.
+  owner     The owner of the file on the host.
+  group     The group of the file on the host.
+  mode      The mode of the file on the host, as a quoted octal number. A number such as `640` without quotes is refused.
+  lifetime  After this many seconds, a unit of systemd removes `dest`, even if the run was killed. This needs root. Such a file passes through
+            `/dev/shm`, and not through the temporary directory of Ansible.
+
+Result:
+  dest  The file on the host.
+"""
 
 from __future__ import annotations
 

@@ -4,6 +4,18 @@
 
 """Makes the file with the passphrase of backups, if it is missing. The passphrase exists only in Ansible's memory and in that file. The
 result `encrypted` says whether the file is encrypted with ansible-vault.
+
+Makes a file with a random passphrase, if there is none. The passphrase is in no variable, argument, result or diff. If the task makes the
+file, it prints the path, and asks you to keep a copy.
+
+Options:
+  path            The file. A relative path begins at the directory in which the playbook was started.
+  encrypted_like  A file that ansible-vault may have encrypted. If it is encrypted, the new file is encrypted with the same vault password. If it
+                  is not encrypted and the run has several vault passwords, the task fails, unless `ANSIBLE_VAULT_ENCRYPT_IDENTITY` chooses one.
+                  A relative path begins at the directory in which the playbook was started.
+
+Result:
+  encrypted  Whether ansible-vault has encrypted the file.
 """
 
 from __future__ import annotations

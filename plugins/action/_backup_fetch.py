@@ -2,7 +2,22 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copies the verified backup and its description from the master to the control node. It keeps no file that is not this backup."""
+"""Copies the verified backup and its description from the master to the control node. It keeps no file that is not this backup.
+
+Copies the backup and its description, unless the control node has the same files. The task fails if the copy does not have the SHA-256 of
+the verified backup.
+
+Options:
+  history        The history of the backups. If it is given, the task returns it with the new backup.
+  is_new_period  Whether the new backup has another passphrase or other recipients.
+  backup         What master_secret_backup returned on this host.
+  directory      The directory on the control node. If it does not exist, it is made with mode 0700. A relative path begins at the directory in
+                 which the playbook was started.
+  prefix         The start of the file's name. Parts of the key id and of the SHA-256 follow.
+
+Result:
+  path  The backup on the control node. `none` in check mode if it would be copied.
+"""
 
 from __future__ import annotations
 

@@ -2,7 +2,18 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Fails if there is a reason to, and prints each reason once."""
+"""Fails if there is a reason to, and prints each reason once.
+
+The task fails if there is a reason. Ansible then prints each reason once, on its own line. The roles use this module.
+
+Options:
+  reasons   One reason, or a list of reasons. Empty ones do not count.
+  heading   The message of the failed task.
+  warnings  What to print as warnings. They do not make the task fail.
+
+Result:
+  reasons  The reasons, each once.
+"""
 
 from __future__ import annotations
 
