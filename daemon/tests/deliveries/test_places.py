@@ -17,7 +17,7 @@ def test_only_preserve_yes_keeps_the_file(tmp_path: Path, monkeypatch: pytest.Mo
     (tmp_path / "systemctl").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))
     delivery = Delivery("/run/app/key", ("@sso(a/b/c)",), "/run/app/key", action=UnitAction("restart", "app.service"))
-    assert any("systemd deletes this file" in each for each in find_warnings(delivery)) == is_deleted
+    assert any("systemd deletes this file" in each for each in find_warnings([delivery])[delivery.name]) == is_deleted
 
 
 @pytest.mark.parametrize(
@@ -37,7 +37,7 @@ def test_reload_misses_an_environment_file(
     (tmp_path / "systemctl").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))
     delivery = Delivery(dest, ("@sso(a/b/c)",), dest, action=UnitAction(verb, "app.service"))
-    assert any("EnvironmentFile=" in each for each in find_warnings(delivery)) == is_missed
+    assert any("EnvironmentFile=" in each for each in find_warnings([delivery])[delivery.name]) == is_missed
 
 
 @pytest.mark.parametrize(
@@ -45,7 +45,7 @@ def test_reload_misses_an_environment_file(
 )
 def test_defaults_take_no_file_away_from_its_readers(tmp_path: Path, options: dict[str, Any], is_refused: bool) -> None:
     delivery = Delivery("app.conf", ("@sso(a/b/c)",), str(tmp_path / "app.conf"), **options)
-    assert not any("only root" in each for each in find_warnings(delivery))
+    assert not any("only root" in each for each in find_warnings([delivery])[delivery.name])
     (tmp_path / "app.conf").touch()
     (tmp_path / "app.conf").chmod(0o644)
-    assert any("the mode 0644, and by default only root" in each for each in find_warnings(delivery)) == is_refused
+    assert any("the mode 0644, and by default only root" in each for each in find_warnings([delivery])[delivery.name]) == is_refused

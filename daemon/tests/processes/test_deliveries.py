@@ -144,6 +144,28 @@ def test_check_refuses_a_timer_as_the_unit_unless_the_delivery_has_it_already(
         assert (done.returncode, "name the service instead of app.timer" in done.stdout + done.stderr) == (code, True)
 
 
+def test_status_asks_systemd_about_each_unit_once_and_can_leave_out_other_tasks(
+    servers: list[Server], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host, calls = ClientHost(tmp_path / "web1", servers[0]), tmp_path / "calls"
+    (tmp_path / "systemctl").write_text(f"#!/bin/sh\necho $1 >>{calls}\nprintf 'ActiveState=active\\nSubState=running\\n'\n")
+    (tmp_path / "systemctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+    plan = json.loads(host.plan.read_text())
+
+    def ask(files: int, units: int) -> tuple[list[str], int]:
+        actions = ({"verb": "reload", "unit": f"u{number % units}.service"} for number in range(files))
+        deliveries = [plan["deliveries"][0] | {"name": f"f {number}", "action": each} for number, each in enumerate(actions)]
+        calls.write_text("")
+        done = host.ssoctl("deliver", "status", "--json", "--file", "-", stdin=json.dumps(plan | {"deliveries": deliveries}))
+        return [each["name"] for each in json.loads(done.stdout)["deliveries"]], len(calls.read_text().split())
+
+    assert ask(50, 1)[1] == ask(5, 1)[1]
+    monkeypatch.setenv("SSOD_SELECTED_DELIVERIES", "f 1\nu2.service")
+    assert ask(50, 50) == ask(5, 5)
+    assert ask(5, 5)[0] == ["f 1", "f 2"]
+
+
 def test_file_follows_changes_through_faults(servers: list[Server], tmp_path: Path) -> None:
     m1, s1 = servers
     host = ClientHost(tmp_path / "web1", s1, m1)

@@ -3,6 +3,7 @@
 It reads only the values of deliveries that are new, and pending values.
 """
 
+import functools
 import os
 import shutil
 import stat
@@ -36,9 +37,18 @@ class Findings(NamedTuple):
     outage: str
 
 
+class _Units:
+    """Asks systemd each question only once, because many deliveries can share a unit."""
+
+    def __init__(self) -> None:
+        self.require = functools.cache(systemd.require_unit)
+        self.read_properties = functools.cache(systemd.read_properties)
+        self.read_environment_files = functools.cache(systemd.read_environment_files)
+
+
 def check_plan(plan: Plan, installed: Collection[str], client: RemoteClient) -> Findings:
     """A place that cannot work is an error for a new delivery, and a warning for one that is `installed`."""
-    errors, warnings, templates = list[str](), list[str](), {}
+    errors, warnings, templates, units = list[str](), list[str](), {}, _Units()
     restarted = {each.action.unit for each in plan.deliveries if each.action and each.action.verb == "restart"}
     names_by_file: dict[str, str] = {}
     for delivery in plan.deliveries:
@@ -48,9 +58,9 @@ def check_plan(plan: Plan, installed: Collection[str], client: RemoteClient) -> 
                 errors.append(f"{delivery.name}: a link makes it the same file as {other}. Next: remove one of them")
         try:
             templates[delivery.name] = delivery.parse_template()
-            _check_host(delivery, restarted)
+            _check_host(delivery, restarted, units)
             (warnings if delivery.name in installed else errors).extend(
-                f"{delivery.name}: {each}" for each in _check_place(delivery)
+                f"{delivery.name}: {each}" for each in _check_place(delivery, units)
             )
         except DeliveryError as error:
             errors.append(f"{delivery.name}: {error}")
@@ -121,22 +131,24 @@ def _read_configs(client: RemoteClient, configs: Iterable[ConfigName]) -> tuple[
     return readings, ""
 
 
-def _check_host(delivery: Delivery, restarted: set[str]) -> None:
+def _check_host(delivery: Delivery, restarted: set[str], units: _Units) -> None:
     """If one change is due to reload and to restart a unit, the unit is only restarted."""
     resolve_permissions(delivery)
     if delivery.unit:
-        systemd.require_unit(delivery.unit, must_reload=False)
+        units.require(delivery.unit, must_reload=False)
     if delivery.action:
-        systemd.require_unit(delivery.action.unit, must_reload=delivery.action.unit not in restarted)
+        units.require(delivery.action.unit, must_reload=delivery.action.unit not in restarted)
     if delivery.check and shutil.which(delivery.check[0], path=_SYSTEM_PATH) is None:
         raise DeliveryError(f"this host has no program {delivery.check[0]}. Next: install it, or correct `check`")
 
 
-def find_warnings(delivery: Delivery) -> list[str]:
-    """About the place of a delivery that is installed."""
-    with suppress(DeliveryError):  # the state of its unit says so
-        return [*_find_limits(delivery), *_check_place(delivery)]
-    return []
+def find_warnings(deliveries: Iterable[Delivery]) -> dict[str, list[str]]:
+    """Return the warnings about the place of each installed delivery, by its name."""
+    warnings, units = {}, _Units()
+    for delivery in deliveries:
+        with suppress(DeliveryError):  # the state of its unit says so
+            warnings[delivery.name] = [*_find_limits(delivery), *_check_place(delivery, units)]
+    return warnings
 
 
 def _find_limits(delivery: Delivery) -> Iterator[str]:
@@ -158,7 +170,7 @@ def _describe_other_readers(delivery: Delivery) -> str:
     )
 
 
-def _check_place(delivery: Delivery) -> Iterator[str]:
+def _check_place(delivery: Delivery, units: _Units) -> Iterator[str]:
     if delivery.unit.endswith((".timer", ".target", ".path")):
         yield f"{delivery.unit} starts no process, so it loads no credential. Next: name the service in `unit`"
     if os.path.islink(delivery.dest):
@@ -175,10 +187,10 @@ def _check_place(delivery: Delivery) -> Iterator[str]:
     unit, dest = delivery.action.unit, PurePath(delivery.dest.replace("/var/run/", "/run/", 1))
     if unit.endswith((".socket", ".timer", ".path")) and unit != delivery.unit:
         yield f"a service that runs would keep the old value. Next: name the service instead of {unit}"
-    properties = systemd.read_properties(unit, "RuntimeDirectory", "RuntimeDirectoryPreserve", *_REFUSALS)
+    properties = units.read_properties(unit, "RuntimeDirectory", "RuntimeDirectoryPreserve", *_REFUSALS)
     if delivery.action.verb == "restart" and (refusal := next((each for each in _REFUSALS if properties.get(each) == "yes"), "")):
         yield f"{unit} cannot be restarted, because it has {refusal}=yes. Next: use reload, or name the unit that starts it"
-    if delivery.action.verb == "reload" and any(fnmatchcase(delivery.dest, each) for each in systemd.read_environment_files(unit)):
+    if delivery.action.verb == "reload" and any(fnmatchcase(delivery.dest, each) for each in units.read_environment_files(unit)):
         yield f"{unit} reads its EnvironmentFile= only at a start, so it would keep the old value. Next: write restart instead of reload"
     directories = properties.get("RuntimeDirectory", "").split() if properties.get("RuntimeDirectoryPreserve") != "yes" else []
     if any(dest.is_relative_to(PurePath("/run", each)) for each in directories):

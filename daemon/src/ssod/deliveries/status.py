@@ -1,7 +1,7 @@
 """Compares what this host has with what the servers have. It reads no masked value."""
 
 import shlex
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from types import MappingProxyType
 from typing import Literal, NamedTuple
 
@@ -76,6 +76,12 @@ class Status(msgspec.Struct, frozen=True):
         """During an outage, a service that has just started can only wait."""
         expected = ("current", "pending", "waiting") if self.outage else ("current", "pending")
         return not self.is_running or any(each.state not in expected for each in self.deliveries)
+
+
+def select_deliveries(plan: Plan, names: Collection[str]) -> set[str]:
+    """Return these names of deliveries. For each unit among them, add one delivery that shows the state of the unit."""
+    of_units = {each.action.unit: each.name for each in plan.deliveries if each.action and each.action.unit in names}
+    return {*names, *of_units.values()}
 
 
 def ask_servers(client: RemoteClient, templates: Iterable[Template]) -> ServerView:

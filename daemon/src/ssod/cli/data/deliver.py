@@ -26,7 +26,7 @@ from ssod.deliveries.files import read_stamp
 from ssod.deliveries.main import RETRY_SIGNAL, run_service
 from ssod.deliveries.plan import Plan
 from ssod.deliveries.state import State, find_lock_holder, lock_state, read_state
-from ssod.deliveries.status import HostView, Status, ask_servers, build_status, is_settled
+from ssod.deliveries.status import HostView, Status, ask_servers, build_status, is_settled, select_deliveries
 from ssod.deliveries.template import ConfigName
 from ssod.deliveries.unit_reader import merge_aliases, read_unit
 from ssod.deliveries.verdict import Verdict
@@ -34,6 +34,9 @@ from ssod.remote import RemoteClient
 
 DEFAULT_PLAN = Path("/etc/ssoctl/deliveries.json")
 SERVICE = "holdfast-deliver.service"
+# A task of Ansible sets this to its own deliveries and their units, one on each line, so that those of other tasks cost it nothing.
+# It is no option, because the task also runs the ssoctl of the last release.
+SELECTION_VARIABLE = "SSOD_SELECTED_DELIVERIES"
 # Seconds between two reads of the state file, for --wait.
 STATE_POLL_SECONDS = 0.1
 # How long `retry` waits until the service has begun, and for the result besides the watches (seconds).
@@ -157,7 +160,7 @@ def status(
     """
     plan, config = _read_plan(file), load_client_config(client_config_path())
     with _reading_state():
-        plan = merge_aliases(plan)
+        plan = _read_selection(plan)
         _wait_for_state(plan, wait, lambda state: is_settled(plan, state))
         servers = ask_servers(RemoteClient(config), [each.parse_template() for each in plan.deliveries])
         found = build_status(plan, _read_host(plan), servers, read_expiry(config.certificate))
@@ -166,6 +169,15 @@ def status(
     else:
         _print_status(found)
     raise typer.Exit(ExitCode.REFUSED if found.has_problem else ExitCode.UNREACHABLE if found.outage else ExitCode.OK)
+
+
+def _read_selection(plan: Plan) -> Plan:
+    """Merge the aliases of all deliveries first, so that each unit has the same name as in the service."""
+    merged = merge_aliases(plan)
+    if not (selection := os.environ.get(SELECTION_VARIABLE)):
+        return merged
+    names = select_deliveries(plan, selection.split("\n"))
+    return msgspec.structs.replace(merged, deliveries=tuple(each for each in merged.deliveries if each.name in names))
 
 
 def _read_plan(file: Path) -> Plan:
@@ -183,7 +195,7 @@ def _read_host(plan: Plan) -> HostView:
     """A file that the service replaces during this read would look like somebody else's change."""
     watched = {unit: each.watch.units for unit, each in read_state(plan.state_file).units.items() if each.watch}
     units = {unit: read_unit(unit, watched.get(unit, ())) for unit in {each.action.unit for each in plan.deliveries if each.action}}
-    warnings = {each.name: find_warnings(each) for each in plan.deliveries}
+    warnings = find_warnings(plan.deliveries)
     while True:
         state, stamps = read_state(plan.state_file), {each.name: read_stamp(each.dest) for each in plan.deliveries}
         if state.deliveries == read_state(plan.state_file).deliveries:
