@@ -20,3 +20,6 @@
         name: holdfast.sso.client
         tasks_from: exposure
         rolespec_validate: false  # the first play has checked the variable
+
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml

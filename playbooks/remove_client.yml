@@ -15,14 +15,10 @@
   gather_facts: false
   vars_files: vars/connection.yml
   tasks:
-    # Nothing that the client does may prevent its revocation.
     - name: Read the certificate of the client
       ansible.builtin.import_role:
         name: holdfast.sso.client
         tasks_from: read_certificate
-      ignore_errors: true  # noqa: ignore-errors
-      ignore_unreachable: true
-      timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
 
 - name: Make all servers refuse the client
   hosts: sso_servers
@@ -81,6 +77,9 @@
                 {{ sso_removed_client }} is removed, but the list of the values that it has could not be made. Next: correct the cause above,
                 and run exposure.yml with -e sso_principal=certificate:{{ sso_removed_client }}
           run_once: true
+
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml
 
 - name: Fail if the wait for a unit has timed out
   ansible.builtin.import_playbook: guard/unsettled_units.yml

@@ -32,17 +32,17 @@
 
 # The role client checks a client again before its own upgrade, because it may be upgraded later than the servers.
 - name: Refuse an upgrade that would stop a delivery
-  hosts: &deliverers "{{ '!all' if _sso_leaves_clients_out | default(false) else groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
+  hosts: "{{ _sso_deliverers if _sso_surveyed | map(attribute='_sso_plan.checks_deliveries', default=false) is any else '!all' }}"
   become: true
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
   vars_files: vars/connection.yml
+  vars: &deliverers
+    # If all hosts of a play fail, Ansible ends the run. So a play for clients has all servers too, and the report still follows.
+    _sso_deliverers: "{{ '!all' if _sso_leaves_clients_out | default(false) else groups | holdfast.sso.host_pattern('sso_servers', 'sso_clients') }}"
+    _sso_surveyed: "{{ groups['sso_servers'] | default([]) | map('extract', hostvars | default({})) | select('defined') }}"
   tasks:
-    - name: Ask no client unless this run upgrades a server
-      ansible.builtin.meta: end_play
-      when: not _sso_plan.checks_deliveries | default(false)
-
     - name: Refuse an upgrade that would stop a delivery
       ansible.builtin.include_role:
         name: holdfast.sso.client
@@ -123,19 +123,19 @@
         name: holdfast.sso.monitoring
 
 - name: Set the clients up, and deliver secrets
-  hosts: *deliverers
+  hosts: >-
+    {{ _sso_deliverers if groups['sso_clients'] | default([]) or _sso_surveyed | map(attribute='_sso_host.has_deliveries', default=false) is any else '!all' }}
   become: true
   strategy: linear
   gather_facts: false
   vars_files: vars/connection.yml
+  vars: *deliverers
   tasks:
     - name: Set the client up, and deliver secrets
       ansible.builtin.include_role:
         name: holdfast.sso.client
         rolespec_validate: false  # the role checks its variables itself, with better messages
-      when: >-
-        'sso_servers' not in group_names or sso_deliveries | default([]) | holdfast.sso.as_list is truthy
-        or _sso_host.has_deliveries
+      when: "'sso_servers' not in group_names or _sso_host.has_deliveries"
 
 - name: Collect what you must know
   hosts: *environment

@@ -30,6 +30,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import DE
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.settings import Settings, read_settings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.signers import can_sign
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.snapshot_places import place_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import lists_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._server.survey import describe_host, needs_answer_of
 
 
@@ -68,6 +69,7 @@ class ActionModule(HostAction, HostStateAction):
 
     def _record(self, host: Host) -> None:
         host = dataclasses.replace(host, task_seconds=task_timeout(host=self.host, hostvars=self.variables["hostvars"], at_least=90))
+        host = dataclasses.replace(host, has_deliveries=host.has_deliveries or lists_deliveries(self.variable))
         self.register_host_variables({"_sso_host": dataclasses.asdict(host), "_sso_os": host.found.get("platform", {}).get("os"), "_sso_install": {}})
 
     def _read_settings(self) -> Settings:

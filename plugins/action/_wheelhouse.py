@@ -12,7 +12,7 @@ Options:
   python             The `sso_wheelhouse_python`.
   with_dependencies  If `false`, the hosts get the dependencies of `ssod` from a package index.
   archive            The `sso_wheelhouse_archive`. If it is not empty, the task takes all packages from it, and does not run pip.
-  for_client         Whether to include only the packages that `ssoctl` needs on a client.
+  for_client         Whether to include only the packages that `ssoctl` needs on a client. Each client runs this task, and only the first one builds.
 
 Result:
   wheelhouses  For each platform, such as `3.13 x86_64`, the `archive`, the `version` of `ssod`, its `directory` on a host, and its `sha256`.
@@ -29,6 +29,7 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.turns import compute_once
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
 
 BUILDER = pathlib.Path(__file__).resolve().parents[2] / "roles/server/files/wheelhouse"
@@ -46,6 +47,18 @@ class ActionModule(ControlNodeAction):
     PATH_OPTIONS = ("cache", "archive")
 
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
+        if not options["for_client"]:
+            return self._build(options)
+
+        def build() -> dict[str, t.Any]:
+            try:
+                return self._build(options)
+            except AnsibleActionFail as error:  # otherwise each client would wait for the same failure
+                return {"failed": True, "msg": error.message}
+
+        return compute_once(json.dumps(options | {"platforms": [each["wheelhouse"] for each in options["platforms"]]}), build)
+
+    def _build(self, options: dict[str, t.Any]) -> dict[str, t.Any]:
         platforms = {each["wheelhouse"]: each for each in options["platforms"]}
         common = ["--cache", options["cache"], *(["--client"] if options["for_client"] else [])]
         if options["archive"]:

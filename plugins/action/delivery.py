@@ -10,20 +10,10 @@ import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import CONFIG_FILE, PLAN_FILE
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.delivery_action import (
-    REFUSED,
-    DeliveryAction,
-    Result,
-    list_inventory_servers,
-    render_config,
-)
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import (
-    Delivery,
-    DeliveryError,
-    read_deliveries,
-    read_name,
-)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.delivery_action import REFUSED, DeliveryAction, render_config
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request, write_selection
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import Delivery, DeliveryError, read_deliveries, read_name
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
@@ -42,32 +32,33 @@ def split_options(options: t.Mapping[str, t.Any]) -> tuple[list[object], bool]:
 
 
 class ActionModule(DeliveryAction):
-    def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> Result:
-        super().run(tmp, task_vars)
-        variables = task_vars or {}
+    def read_options(self) -> Result:
+        return dict(self._task.args)
+
+    def execute(self, options: Result) -> Result:
         try:
-            entries, is_absent = split_options(self._task.args)
+            entries, is_absent = split_options(options)
             absent = list(map(read_name, entries)) if is_absent else []
         except DeliveryError as error:
             return refusal([str(error)], REFUSED)
-        source = "deliveries" if "deliveries" in self._task.args else ""
+        source = "deliveries" if "deliveries" in options else ""
         deliveries, errors = read_deliveries([] if is_absent else entries, self._list_template_directories(), source)
         if errors:
             return refusal(errors, REFUSED)
-        return self.deliver_mock_values(deliveries, absent, variables) or self._deliver_real_values(deliveries, absent, variables)
+        return self.deliver_mock_values(deliveries, absent) or self._deliver_real_values(deliveries, absent)
 
-    def _deliver_real_values(self, deliveries: list[Delivery], absent: list[str], variables: dict[str, t.Any]) -> Result:
-        texts, host = self.render_templates(deliveries), self.read_host()
+    def _deliver_real_values(self, deliveries: list[Delivery], absent: list[str]) -> Result:
+        texts, host = self.render_templates(deliveries), self.read_host(write_selection(deliveries, absent))
         if not host.is_root:
             return refusal(["the task needs root: add become: true"], REFUSED)
         if not deliveries and not (absent and host.read(PLAN_FILE)):
             return {"changed": False, "removed": []}
         # A server without deliveries may have no list of servers, or an old one.
-        config = (render_config(host, list_inventory_servers(variables)) if host.is_server else "") or host.read(CONFIG_FILE)
+        config = (render_config(host, self.list_inventory_servers()) if host.is_server else "") or host.read(CONFIG_FILE)
         if not (config and host.build):
-            warning = f"{variables['inventory_hostname']}: unless an earlier task changes that, a real run is refused: {NO_CLIENT}"
+            warning = f"{self.variables['inventory_hostname']}: unless an earlier task changes that, a real run is refused: {NO_CLIENT}"
             return {"changed": True, "removed": [], "warnings": [warning]} if self._task.check_mode else refusal([NO_CLIENT], REFUSED)
-        metrics_directory = self._templar.template(variables.get("sso_client_metrics_directory"))
+        metrics_directory = self.variable("sso_client_metrics_directory")
 
         def make_request(host: Host) -> Request:
             """Build the request for the host as it is now.
@@ -78,7 +69,7 @@ class ActionModule(DeliveryAction):
                 return Request(deliveries, texts, host.read(CONFIG_FILE) or config, absent=absent)
             return Request(deliveries, texts, config, metrics_directory=metrics_directory)
 
-        return self.deliver(make_request, host, variables)
+        return self.deliver(make_request, host)
 
     def _list_template_directories(self) -> list[str]:
         """Return the directories in which ansible.builtin.template would look for a template."""

@@ -29,9 +29,9 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Read the state of the deliveries
+- name: Deliver the secrets of sso_deliveries
   holdfast.sso._deliveries:  # noqa: args[module]  its action has other options
-    act: read
+    is_predicted: false
 """
 
 RETURN = r"""
@@ -84,8 +84,9 @@ def read_text(path: str) -> str:
 
 
 class Host:
-    def __init__(self, module: AnsibleModule) -> None:
+    def __init__(self, module: AnsibleModule, selection: str = "") -> None:
         self._module = module
+        self._selection = {deliveries.SELECTION_VARIABLE: selection}
         self.is_changed = False
 
     def _run(self, *command: str, **options: t.Any) -> tuple[int, str, str]:
@@ -132,7 +133,7 @@ class Host:
         return [] if code == 0 else [re.sub("^(ssoctl:|  -) ", "", line) for line in errors.splitlines()] or [f"ssoctl has ended with {code}"]
 
     def read_status(self, wait: int = 0) -> str:
-        _code, output, errors = self._run(deliveries.SSOCTL, "deliver", "status", "--json", "--wait", str(wait))
+        _code, output, errors = self._run(deliveries.SSOCTL, "deliver", "status", "--json", "--wait", str(wait), environ_update=self._selection)
         return output or errors
 
     def run_service(self, plan: t.Mapping[str, t.Any], names: t.Sequence[str]) -> str:
@@ -243,7 +244,8 @@ def apply_request(host: Host, request: deliveries.Request) -> dict[str, t.Any]:
 
 def main() -> None:
     module = AnsibleModule(SPEC, supports_check_mode=True)
-    host, request = Host(module), deliveries.Request(**json.loads(module.params["request"]))
+    request = deliveries.Request(**json.loads(module.params["request"]))
+    host = Host(module, request.selection)
     try:
         result = {"refusals": host.check(request.checked) if request.checked else []} if module.check_mode else apply_request(host, request)
     except (OSError, SsodError) as error:

@@ -72,6 +72,7 @@ def test_removed_client_gets_nothing_and_keeps_its_files(env: Environment, clien
     assert not env.host("web1").file("/etc/systemd/system/holdfast-deliver.service").exists
     assert clients.served_by_nginx("web1") == clients.password
     assert env.run_playbook("remove_client", "-e", "sso_removed_client=web1").changes == []
+    assert "web1 - REVOKED" in env.run_playbook("status").text
     assert "has been revoked" in env.run_failing_playbook("site", "--limit", "web1").text
 
 

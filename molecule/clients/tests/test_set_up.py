@@ -46,6 +46,19 @@ def test_second_run_changes_nothing(env: Environment, billing: Billing) -> None:
     assert env.run_playbook("site", "--limit", "web").changes == []
 
 
+@pytest.mark.parametrize("keywords", [{"strategy": "free"}, {"serial": 1}])
+def test_role_sets_up_clients_that_do_not_run_together(env: Environment, billing: Billing, tmp_path: Path, keywords: dict[str, object]) -> None:
+    play = {"hosts": "web", "become": True, "gather_facts": False, "roles": ["holdfast.sso.client"], **keywords}
+    (playbook := tmp_path / "clients.yml").write_text(json.dumps([play]))
+    for host in CLIENTS:
+        env.ssh(host, "systemctl stop holdfast-deliver; rm -r /opt/ssod /etc/ssoctl/tls /etc/ssoctl/client.toml")
+    assert "run_once" not in env.run_playbook(playbook).text
+    assert env.run_playbook(playbook).changes == []
+    billing.change_password()
+    billing.wait_until_used()
+    billing.wait_until_current()
+
+
 def test_client_keeps_an_address_that_works(env: Environment, billing: Billing) -> None:
     run = run_refused_site_with(env, "m2", limit="web2", sso_address="m2-via-bastion:7443")
     assert "to m2-via-bastion:7443, but this name has no address there" in run.text

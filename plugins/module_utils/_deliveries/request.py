@@ -27,6 +27,8 @@ DROPIN = "holdfast-credentials.conf"
 # Patterns for the shell and for glob.
 DROPINS, CREDENTIALS = f"{UNITS_DIRECTORY}/*.d/holdfast-credentials*.conf", f"{CREDENTIALS_DIRECTORY}/*/*"
 
+SELECTION_VARIABLE = "SSOD_SELECTED_DELIVERIES"  # for `ssoctl deliver status`
+
 REAL_SETUP_PATHS = (CONFIG_FILE, "/etc/ssoctl/tls", "/etc/ssod")
 
 # How long a run waits for units. Afterwards, the service goes on watching them (seconds).
@@ -45,6 +47,7 @@ class Request(t.NamedTuple):
     fallback   the plan with the earlier deliveries. It comes back if one of those in `changed` fails
     unit_seconds  how long the run waits until the units have worked with the deliveries in `changed`
     units_down those that an earlier change has left down, so that this one is not to blame for them
+    selection  the deliveries and units whose status the task needs, one on each line. If it is empty, it needs all
     """
 
     earlier_document: str
@@ -56,6 +59,7 @@ class Request(t.NamedTuple):
     changed: t.Sequence[str]
     unit_seconds: int
     units_down: t.Sequence[str] = ()
+    selection: str = ""
 
 
 def find_real_setup() -> str:

@@ -69,6 +69,12 @@ def render_file(name: str, **variables: t.Any) -> str:
     return _load_template(name).render(variables)
 
 
+def write_selection(deliveries: t.Sequence[Delivery], absent: t.Iterable[str]) -> str:
+    """What a task asks `ssoctl deliver status` for. Another task may have left one of its units down, so it names those too."""
+    units = sorted({each["action"]["unit"] for each in deliveries if each["action"]})
+    return "\n".join([*(each["name"] for each in deliveries), *absent, *units])
+
+
 def plan_change(request: Request, host: Host) -> Change:
     try:
         document = host.read_document()
@@ -108,6 +114,7 @@ def plan_change(request: Request, host: Host) -> Change:
         changed=changed,
         unit_seconds=_choose_unit_seconds(each for name, each in own.items() if name not in proven),
         units_down=sorted({unit for each in states for unit in each.get("units_down", ())}),
+        selection="" if request.is_list else write_selection(request.deliveries or (), request.absent),
     )
     change.is_due = bool(config and not host.has(paths.CONFIG_FILE, config)) or _differs(change.request.plan, host, own)
     texts = {paths.CONFIG_FILE: (host.read(paths.CONFIG_FILE), config)}

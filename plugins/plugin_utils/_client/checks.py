@@ -4,16 +4,33 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides whether a host can be a client, and whether its deliveries can work."""
+"""Decides whether a host can be a client, and where the control node has its files."""
 
 import dataclasses
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import HostPlatform, platform_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
+
+
+@dataclasses.dataclass(frozen=True, kw_only=True)
+class Survey:
+    """What the action _client_survey has found on a host. The role reads it as `_sso_client`."""
+
+    reachable: bool = True
+    # Why the host could not be read.
+    msg: str = ""
+    # The member `host` of the result of the module host_state. It is empty in a test with sso_mock_values.
+    found: t.Mapping[str, t.Any] = dataclasses.field(default_factory=dict)
+    directories: t.Mapping[str, str] = dataclasses.field(default_factory=dict)
+    # An SSO server has ssoctl and a certificate already.
+    needs_ssoctl: bool = False
+    is_set_up: bool = False
+    lacks_directories: bool = False
+    has_service: bool = False
+    certificate: str = ""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -21,13 +38,10 @@ class Client:
     """`platform` is from the module host_state. `pki_dir` is empty if the certificates come from another CA."""
 
     name: str
-    groups: t.Mapping[str, t.Sequence[str]]
+    has_servers: bool
     platform: t.Mapping[str, t.Any]
-    deliveries: t.Sequence[object]
     is_set_up: bool
     runs_ssod: bool
-    inventory_dir: str
-    search_path: t.Sequence[str]
     pki_dir: str
     check_mode: bool
     missing_group: str = ""
@@ -38,14 +52,6 @@ def list_template_directories(inventory_dir: str, search_path: t.Sequence[str]) 
     beside_inventory = [os.path.dirname(inventory_dir), inventory_dir] if inventory_dir else []
     bases = [os.getcwd(), *beside_inventory, *search_path[-1:]]
     return [*(os.path.join(base, "templates") for base in bases), os.getcwd()]
-
-
-def check_client(client: Client) -> dict[str, t.Any]:
-    """The `errors`, and the `deliveries` with all their members."""
-    deliveries, errors = read_deliveries(client.deliveries, list_template_directories(client.inventory_dir, client.search_path))
-    if client.name not in client.groups.get("sso_servers", ()):
-        errors += _host_errors(client)
-    return {"errors": errors, "deliveries": deliveries}
 
 
 def find_directories(*, name: str, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], own: t.Mapping[str, str]) -> dict[str, str]:
@@ -64,11 +70,11 @@ def find_directories(*, name: str, servers: t.Sequence[str], hostvars: t.Mapping
     return {"control": full_path(control), "pki": full_path(choose("sso_pki_dir", f"{own['sso_control_dir']}/pki") or f"{control}/pki")}
 
 
-def _host_errors(client: Client) -> list[str]:
+def client_errors(client: Client) -> list[str]:
     errors = [*certificate_name_errors([client.name]), *platform_errors(HostPlatform(client.platform, client.name, (), is_set_up=client.is_set_up))]
     if client.platform.get("user", "root") != "root":
         errors.append(f"the tasks run as {client.platform['user']} on {client.name}: log in as root, or allow sudo")
-    if not client.groups.get("sso_servers"):
+    if not client.has_servers:
         errors.append("the inventory has no host in the group sso_servers: add the inventory of Holdfast with a second -i")
     if client.missing_group:
         errors.append(f"sso_client_group is {client.missing_group}, and {client.name} has no such group: create it first")

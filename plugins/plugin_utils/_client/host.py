@@ -8,6 +8,7 @@
 
 import base64
 import dataclasses
+import io
 import json
 import typing as t
 
@@ -15,7 +16,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import re
 
 Entry = dict[str, t.Any]  # of deliveries.json
 
-# Each line has a kind, a content in base64, and for a file its permissions and its path.
+# Each line has a kind, a content in base64, and for a file its permissions and its path. No delivery adds a process.
 SCRIPT = f"""
 say() {{ printf '%s %s %s\\n' "$1" "$(base64 -w0)" "$2"; }}
 id -u | say user
@@ -23,11 +24,13 @@ readlink -e /opt/ssod/current | say build
 systemctl --version | say systemd
 [ ! -e /etc/ssod/ssod.toml ] || echo yes | say server
 [ ! -e {paths.UNITS_DIRECTORY}/multi-user.target.wants/{paths.SERVICE} ] || echo yes | say enabled
-for file in {paths.CONFIG_FILE} {paths.PLAN_FILE} {paths.UNIT_FILE} {paths.DROPINS}; do
+for file in {paths.CONFIG_FILE} {paths.PLAN_FILE} {paths.UNIT_FILE}; do
   [ ! -f "$file" ] || say file "$(stat -c %a:%u "$file") $file" <"$file"
 done
+stat -L -c '%a:%u %s %n' {paths.DROPINS} | say dropins
+cat {paths.DROPINS} | say contents
 for file in {paths.CREDENTIALS}; do
-  [ ! -f "$file" ] || say file "- $file" </dev/null
+  [ ! -f "$file" ] || printf 'file  - %s\\n' "$file"
 done
 [ ! -f {paths.PLAN_FILE} ] || {paths.SSOCTL} deliver status --json </dev/null | say status
 """
@@ -60,14 +63,15 @@ class Host:
 
 
 def parse_host(output: str) -> Host:
-    found, files = {}, {}
+    parts, files = {}, {}
     for line in output.splitlines():
         kind, encoded, rest = line.split(" ", 2)
-        content = base64.b64decode(encoded).decode(errors="replace")
+        parts[kind] = base64.b64decode(encoded)
         if kind == "file":
             permissions, _space, path = rest.partition(" ")
-            files[path] = (permissions, content)
-        else:
-            found[kind] = content.strip()
+            files[path] = (permissions, parts[kind].decode(errors="replace"))
+    found, contents = {kind: each.decode(errors="replace").strip() for kind, each in parts.items()}, io.BytesIO(parts["contents"])
+    for permissions, size, path in (line.split(" ", 2) for line in found["dropins"].splitlines()):
+        files[path] = (permissions, contents.read(int(size)).decode(errors="replace"))
     systemd = next((int(word) for word in found["systemd"].split() if word.isdecimal()), 0)
     return Host(found["user"] == "0", found["build"], systemd, "server" in found, "enabled" in found, files, found.get("status", ""))

@@ -4,33 +4,28 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides which certificates the removal of a client revokes, and collects the logs that show what it has read."""
+"""Decides which certificates the removal of a client revokes, and says what is left to do."""
 
-import dataclasses
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ownership import parse_host_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate, load_first, read_client_copies
 
 
-@dataclasses.dataclass(frozen=True)
-class Removal:
-    """`found` is the output of tls_files on the client, if it answers. `asked` is a server that reaches the SSO database."""
-
-    name: str
-    groups: t.Mapping[str, t.Sequence[str]]
-    pki_dir: str
-    found: str
-    asked: str
+def removal_errors(name: str, servers: t.Sequence[str], asked: str) -> list[str]:
+    """`asked` is a server that reaches the SSO database."""
+    if not name:
+        return ["name the client: -e sso_removed_client=HOST"]
+    if name in servers:
+        return [f"{name} is an SSO server: use remove_server.yml"]
+    return [] if asked else ["no server reaches the SSO database, so nothing can be revoked: bring it back first"]
 
 
-def plan_removal(removal: Removal) -> dict[str, t.Any]:
-    """The `errors`, and the certificates that are `known` here. The SSO database may have more."""
-    on_host = [each for path, file in parse_host_files(removal.found).items() if path.endswith(".pem") for each in load_first(file.content)]
-    certificates = [*read_client_copies(removal.pki_dir, removal.name), *(each for each in on_host if ca.has_dns_name(each, removal.name))]
-    return {"errors": _find_errors(removal), "known": [identify_certificate(each) for each in certificates]}
+def list_known_certificates(name: str, pki_dir: str, on_host: str) -> list[t.Any]:
+    """The SSO database may have more. A stolen host may show the certificate of another one, which must stay valid."""
+    own = [each for each in load_first(on_host.encode(errors="replace")) if ca.has_dns_name(each, name)]
+    return [identify_certificate(each) for each in (*read_client_copies(pki_dir, name), *own)]
 
 
 def find_former_certificates(*, removed: t.Sequence[t.Mapping[str, t.Any]], pki_dir: str) -> dict[str, str]:
@@ -40,15 +35,25 @@ def find_former_certificates(*, removed: t.Sequence[t.Mapping[str, t.Any]], pki_
     return {key: ca.certificate_to_pem(each) for key, each in copies.items() if key not in revoked}
 
 
-def collect_logs(*, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, str]:
-    """The output of `ssoctl audit summary` on each server, or why there is none."""
-    results = {name: hostvars[name].get("__sso_client_log", {}) for name in servers}
-    return {name: each.get("stdout") or each.get("stderr") or each.get("msg", "") for name, each in results.items()}
+def describe_removal(name: str, taken_out_of: t.Sequence[str], unconfirmed: t.Sequence[str], *, check_mode: bool) -> list[str]:
+    """`unconfirmed` are the servers that may not know of the removal."""
+    exception = f", EXCEPT perhaps from {', '.join(unconfirmed)}" if unconfirmed else ""
+    return [
+        f"{name} {'would get' if check_mode else 'gets'} nothing from now on{exception}."
+        " It keeps the files and credentials that it has; those below /run last until its next boot.",
+        f"it {'would be' if check_mode else 'was'} taken out of: {', '.join(taken_out_of) or 'nothing, because no application or role has its name'}",
+    ]
 
 
-def _find_errors(removal: Removal) -> list[str]:
-    if not removal.name:
-        return ["name the client: -e sso_removed_client=HOST"]
-    if removal.name in removal.groups.get("sso_servers", ()):
-        return [f"{removal.name} is an SSO server: use remove_server.yml"]
-    return [] if removal.asked else ["no server reaches the SSO database, so nothing can be revoked: bring it back first"]
+def list_next_steps(name: str, unconfirmed: t.Sequence[str], *, has_revoked_key: bool) -> list[str]:
+    no_key = "" if has_revoked_key else ". No key of it is known: if you have its certificate, run `ssoctl servers revoke FILE` on a server"
+    steps = [
+        f"next: take {name} out of the inventory, and out of your own tasks that name certificate:{name.lower()}{no_key}",
+        f"if {name} may be in the wrong hands: change the values that this run lists (docs/runbooks/exposure.md)",
+    ]
+    if unconfirmed:
+        steps.append(
+            f"{', '.join(unconfirmed)}: not confirmed. A server that runs without the SSO database still gives {name} values."
+            " Next: stop ssod there, or bring its database back"
+        )
+    return steps

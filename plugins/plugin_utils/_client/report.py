@@ -8,16 +8,17 @@
 
 import typing as t
 
-from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import parse_status
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import lists_deliveries
 
 # The registered results that the role client leaves on a host.
-RESULTS = ("__sso_client_probe", "__sso_client_deliveries")
+RESULTS = ("_sso_client", "__sso_client_deliveries")
 
 
 def report_lines(*, hosts: t.Sequence[str], remaining: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[str]:
     """One row for each delivery. Hosts that have failed are not `remaining`."""
-    rows = {name: found for name in hosts if (found := _host_rows(hostvars[name], has_failed=name not in remaining))}
+    failed = set(hosts) - set(remaining)
+    rows = {name: found for name in hosts if (found := _host_rows(hostvars[name], has_failed=name in failed))}
     if not rows:
         return []
     table = [("host", "delivery", "state", "version", "detail"), *((name, *row) for name in rows for row in rows[name])]
@@ -41,7 +42,7 @@ def delivery_concerns(variables: t.Mapping[str, t.Any]) -> list[str]:
 def _host_rows(variables: t.Mapping[str, t.Any], has_failed: bool) -> list[tuple[str, str, str, str]]:
     """A state that needs attention is in upper case. An SSO server without deliveries has no row."""
     probe, result = (variables.get(each, {}) for each in RESULTS)
-    is_expected = "sso_servers" not in variables.get("group_names", ()) or _lists_deliveries(variables)
+    is_expected = "sso_servers" not in variables.get("group_names", ()) or lists_deliveries(variables.get)
     if not (probe or result) or not (is_expected or result.get("status") or result.get("has_deliveries") or (probe and has_failed)):
         return []
     if _is_silent(variables):
@@ -50,22 +51,21 @@ def _host_rows(variables: t.Mapping[str, t.Any], has_failed: bool) -> list[tuple
         return [("-", "FAILED", "-", "see above")]
     if "status" not in result:
         return [("-", "not asked", "-", result.get("msg", ""))]
+    return _answer_rows(result, lists_deliveries(variables.get))
+
+
+def _answer_rows(result: t.Mapping[str, t.Any], has_list: bool) -> list[tuple[str, str, str, str]]:
+    if result.get("revocation"):
+        return [("-", "REVOKED", "-", f"{result['revocation']}. Next: take this host out of the inventory")]
     status = parse_status(result["status"])
-    if not result.get("is_set_up", True) or (status is None and _lists_deliveries(variables) and not result.get("changed")):
+    if not result.get("is_set_up", True) or (status is None and has_list and not result.get("changed")):
         return [("-", "NOT SET UP", "-", "run site.yml. If the client was removed, take it out of the inventory")]
     rows = _delivery_rows(status) if status else [("-", "no deliveries", "-", "")]
     return [*rows, ("-", "OLD SERVERS", "-", "its list of servers differs from the inventory. Next: run site.yml")] if result.get("has_old_servers") else rows
 
 
 def _is_silent(variables: t.Mapping[str, t.Any]) -> bool:
-    return any(not each.get("reachable", True) or "timedout" in each for each in (variables.get(name, {}) for name in RESULTS))
-
-
-def _lists_deliveries(variables: t.Mapping[str, t.Any]) -> bool:
-    try:
-        return variables.get("sso_deliveries") not in (None, "", [], "[]")
-    except AnsibleError:  # it needs a variable of a play
-        return True
+    return not all(variables.get(name, {}).get("reachable", True) for name in RESULTS)
 
 
 def _delivery_rows(status: t.Mapping[str, t.Any]) -> list[tuple[str, str, str, str]]:

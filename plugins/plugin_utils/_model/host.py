@@ -45,6 +45,7 @@ class Host:
     is_master: bool = False
     is_enrolled: bool = False
     has_current_schema: bool = False
+    # It has the service for deliveries, or an entry in sso_deliveries.
     has_deliveries: bool = False
     # How well it can sign an enrolment: see _model/signers.py.
     signer_rank: int = 0

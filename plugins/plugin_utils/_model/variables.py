@@ -12,7 +12,7 @@ import json
 import re
 import typing as t
 
-from ansible.errors import AnsibleFilterError
+from ansible.errors import AnsibleError, AnsibleFilterError
 from ansible.module_utils.common.validation import check_type_dict
 from ansible_collections.holdfast.sso.plugins.module_utils._api.text import split_principals
 
@@ -31,6 +31,13 @@ def as_list(value: t.Any) -> list[t.Any]:
         raise AnsibleFilterError(f"expected a list, but got a dictionary: {', '.join(map(str, value))}")
     value = [str(each) if isinstance(each, (int, float)) and not isinstance(each, bool) else each for each in value]
     return [part for each in value for part in (split_principals(each) if isinstance(each, str) else [each])]
+
+
+def lists_deliveries(read_variable: t.Callable[[str], t.Any]) -> bool:
+    try:
+        return read_variable("sso_deliveries") not in (None, "", [], "[]")
+    except AnsibleError:  # it needs a variable of another play
+        return True
 
 
 def _split_at_commas(text: str) -> list[t.Any]:

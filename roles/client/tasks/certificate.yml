@@ -7,14 +7,14 @@
     owner: root
     group: root
     mode: "0755"
-  loop: [/opt/ssod, "{{ _sso_client_tls | dirname }}", "{{ _sso_client_tls }}"]
-  when: _sso_client_tls not in _sso_client_files or _sso_client_config not in _sso_client_files
+  loop: [/opt/ssod, /etc/ssoctl, /etc/ssoctl/tls]
+  when: _sso_client.lacks_directories
 
 - name: Give this host a certificate that is only for clients
   ansible.builtin.include_role:
     name: holdfast.sso.pki
   vars:
-    _sso_control_dir: "{{ _sso_client_directories.control }}"
-    _sso_pki_dir: "{{ _sso_client_directories.pki }}"
+    _sso_control_dir: "{{ _sso_client.directories.control }}"
+    _sso_pki_dir: "{{ _sso_client.directories.pki }}"
     sso_certificate_directory: /etc/ssoctl/tls
     sso_certificate_group: "{{ sso_client_group }}"

@@ -2,17 +2,17 @@
 # Runs on a removed client. Its revoked key stays, so that site.yml does not give the host a new one by accident.
 - name: Name a client whose service still runs
   holdfast.sso._refuse:
-    reasons: []
+    reasons: "{{ [_sso_client.msg] if _sso_client.reachable | default(false) else [] }}"
     warnings:
       - "{{ inventory_hostname }} does not answer, so its service was not removed. The servers give it nothing"
-  when: not _sso_client_answers
+  when: _sso_client.found | default({}) is falsy
 
 - name: Stop the deliveries
-  when: _sso_client_answers
+  when: _sso_client.found | default({}) is truthy
   block:
     - name: Remove the service
       ansible.builtin.include_tasks: remove_service.yml
-      when: _sso_client_unit in __sso_client_certificate.stdout | default('')
+      when: _sso_client.has_service
 
     - name: Stop installing renewed certificates
       ansible.builtin.include_role:

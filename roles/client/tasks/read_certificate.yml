@@ -1,11 +1,9 @@
 ---
-- name: Check whether this host answers
-  ansible.builtin.import_tasks: probe.yml
+- name: Read the certificate of the client
+  holdfast.sso._client_survey:
+    purpose: removal
+  register: _sso_client
+  ignore_errors: true  # nothing that the client does may prevent its revocation
+  ignore_unreachable: true
   vars:
     _sso_host_is: optional
-
-- name: Read the certificate of the client
-  holdfast.sso._tls_files:
-    paths: ["{{ _sso_client_tls }}/server.pem", "{{ _sso_client_unit }}"]
-  register: __sso_client_certificate
-  when: _sso_client_answers

@@ -3,8 +3,8 @@
 - name: Wait up to two minutes for a change that may still be reverted
   ansible.builtin.shell: |
     for second in $(seq 120); do
-      systemctl is-active --quiet {{ _sso_client_service }} || exit 0
-      grep -qs -e '"is_busy":true' -e '"can_revert":true' {{ _sso_client_state }}/state.json || exit 0
+      systemctl is-active --quiet holdfast-deliver.service || exit 0
+      grep -qs -e '"is_busy":true' -e '"can_revert":true' /var/lib/ssoctl/state.json || exit 0
       sleep 1
     done
     echo unfinished
@@ -18,7 +18,7 @@
   block:
     - name: Stop the service, and disable it
       ansible.builtin.systemd_service:
-        name: "{{ _sso_client_service }}"
+        name: holdfast-deliver.service
         state: stopped
         enabled: false
 
@@ -27,7 +27,13 @@
       ansible.builtin.file:
         path: "{{ item }}"
         state: absent
-      loop: "{{ [_sso_client_plan_file, _sso_client_state, _sso_client_runtime, _sso_client_metrics, _sso_client_unit] | select }}"
+      loop:
+        - /etc/ssoctl/deliveries.json
+        - /var/lib/ssoctl
+        - /run/holdfast-deliver
+        - "{{ sso_client_metrics_directory and [sso_client_metrics_directory, 'holdfast-deliver.prom'] | path_join }}"
+        - /etc/systemd/system/holdfast-deliver.service
+      when: item is truthy
 
     - name: Make systemd forget the unit
       ansible.builtin.systemd_service:

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.medium
 
 
 def build(directory: pathlib.Path, python: pathlib.Path) -> subprocess.CompletedProcess[str]:
-    platform = {"python": "3.13", "architecture": "x86_64"}
+    platform = {"python": "3.13", "architecture": "x86_64", "wheelhouse": "3.13 x86_64"}
     task = {"holdfast.sso._wheelhouse": {"platforms": [platform, platform], "cache": "cache", "python": str(python)}}
     play = {"hosts": "localhost", "gather_facts": False, "environment": {"PIP_INDEX_URL": "https://index.example.com"}, "tasks": [task]}
     (directory / "play.json").write_text(json.dumps([play]))
@@ -36,3 +36,16 @@ def test_missing_python_is_refused_with_the_variable_to_correct(tmp_path: pathli
     done = build(tmp_path, tmp_path / "missing")
     assert done.returncode == 2
     assert "Name a Python with pip in sso_wheelhouse_python" in done.stdout
+
+
+@pytest.mark.parametrize(("keywords", "code", "recap"), [({"strategy": "free"}, 0, "changed=1"), ({"serial": 1}, 0, "changed=1"), ({}, 1, "failed=1")])
+def test_clients_share_one_build_and_its_failure(tmp_path: pathlib.Path, keywords: dict[str, object], code: int, recap: str) -> None:
+    python = tmp_path / "python"
+    python.write_text(f"#!/bin/sh\necho built >>{tmp_path}/calls\necho '{json.dumps({'changed': True})}'\nexit {code}\n")
+    python.chmod(0o755)
+    platform = {"python": "3.13", "architecture": "x86_64", "wheelhouse": "3.13 x86_64", "name": "{{ inventory_hostname }}"}
+    task = {"holdfast.sso._wheelhouse": {"platforms": [platform], "cache": "cache", "python": str(python), "for_client": True}}
+    (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task], **keywords}]))
+    command = [sys.executable, "-m", "ansible", "playbook", "-i", "a,b,c", "play.json"]
+    printed = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
+    assert (printed.count(recap), (tmp_path / "calls").read_text()) == (3 if code else 1, "built\n")

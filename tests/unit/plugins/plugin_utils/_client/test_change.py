@@ -9,6 +9,9 @@ from __future__ import annotations
 import dataclasses
 import itertools
 import json
+import os
+import pathlib
+import subprocess
 import typing as t
 
 import pytest
@@ -16,7 +19,7 @@ from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import re
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request, plan_change
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import find_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import Host
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import SCRIPT, Host, parse_host
 
 
 def request(names: str | None, field: str = "password", **options: t.Any) -> Request:
@@ -120,3 +123,23 @@ def test_client_of_a_second_inventory_uses_the_directories_of_the_servers(own: t
     hostvars = {"web1": {"sso_control_dir": "/app/.holdfast"}, "m1": {"sso_control_dir": "/env/.holdfast"}}
     found = find_directories(name="web1", servers=["m1"], hostvars=hostvars, own={"sso_control_dir": own[0], "sso_pki_dir": own[1], "sso_environment": ""})
     assert (found["control"], found["pki"]) == expected
+
+
+def test_task_asks_only_for_its_own_deliveries_and_units() -> None:
+    given = [{"credential": "c", "value": "billing/db/password", "unit": "u", "restart": "v"}]
+    task = Request(read_deliveries(given, [])[0], {}, "servers", absent=["/etc/a b"])
+    assert [plan_change(each, apply(LIST)).request.selection for each in (task, LIST)] == ["u.service:c\n/etc/a b\nv.service", ""]
+
+
+@pytest.mark.parametrize("units", [[], ["a", "b\\x2dc", "d"]])
+def test_script_reads_each_dropin_and_names_each_credential(tmp_path: pathlib.Path, units: list[str]) -> None:
+    expected = {}
+    for unit in units:
+        dropin, credential = tmp_path / f"systemd/system/{unit}.service.d/{paths.DROPIN}", tmp_path / f"ssoctl/credentials/{unit}/key"
+        for path in (dropin, credential):
+            path.parent.mkdir(parents=True)
+            path.write_text(f"für {unit}\n", encoding="utf-8")
+            path.chmod(0o640)
+        expected |= {str(dropin): (f"640:{os.getuid()}", f"für {unit}\n"), str(credential): ("-", "")}
+    done = subprocess.run(["sh", "-c", SCRIPT.replace("/etc/", f"{tmp_path}/")], capture_output=True, text=True, check=True)
+    assert parse_host(done.stdout).files == expected

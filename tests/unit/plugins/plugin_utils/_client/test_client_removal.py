@@ -8,10 +8,15 @@ from __future__ import annotations
 
 import datetime
 import pathlib
-import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.removal import Removal, find_former_certificates, plan_removal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.removal import (
+    describe_removal,
+    find_former_certificates,
+    list_known_certificates,
+    list_next_steps,
+    removal_errors,
+)
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 NOW = datetime.datetime.now(datetime.UTC)
@@ -28,12 +33,20 @@ def test_keys_come_from_the_control_node_and_from_the_host(tmp_path: pathlib.Pat
     for number, pem in enumerate([pems[0], *pems[2:], "damaged"]):
         (tmp_path / f"issued/{number}.pem").write_text(pem, encoding="utf-8")
 
-    def plan(name: str, on_host: str) -> dict[str, list[t.Any]]:
-        return plan_removal(Removal(name, {"sso_servers": ["m1"]}, str(tmp_path), f"== 644 root root /tls/server.pem\n{on_host}", "m1"))
+    def list_keys(name: str, on_host: str) -> list[str]:
+        return [each["key"] for each in list_known_certificates(name, str(tmp_path), on_host)]
 
-    assert [each["key"] for each in plan("web1", pems[1])["known"]] == keys[:2]
-    assert [each["key"] for each in plan("web1", pems[2])["known"]] == keys[:1]
-    assert plan("web9", "") == {"errors": [], "known": []}
-    assert "remove_server.yml" in plan("m1", "")["errors"][0]
+    assert [list_keys("web1", pems[1]), list_keys("web1", pems[2]), list_keys("web9", "damaged \udcff")] == [keys[:2], keys[:1], []]
     removed = [{"name": "web1", "revoked": [{"key": keys[0]}]}, {"name": "web2", "revoked": []}]
     assert find_former_certificates(removed=removed, pki_dir=str(tmp_path)) == {keys[2]: pems[2]}
+
+
+def test_removal_needs_a_client_and_the_database() -> None:
+    errors = [removal_errors(name, ["m1"], asked) for name, asked in (("web1", "m1"), ("m1", "m1"), ("", "m1"), ("web1", ""))]
+    assert ["".join(each).split(" ")[-1] for each in errors] == ["", "remove_server.yml", "sso_removed_client=HOST", "first"]
+
+
+def test_server_that_has_not_confirmed_is_named_in_the_report_and_in_a_warning() -> None:
+    assert "gets nothing from now on, EXCEPT perhaps from s1." in describe_removal("web1", [], ["s1"], check_mode=False)[0]
+    steps = list_next_steps("Web1", ["s1"], has_revoked_key=False)
+    assert "certificate:web1. No key of it is known" in steps[0] and steps[-1].startswith("s1: not confirmed")

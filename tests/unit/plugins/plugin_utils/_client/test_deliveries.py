@@ -11,7 +11,7 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import Client, check_client
+from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import Client, client_errors, list_template_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.plan import Deliveries, plan_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.servers import list_servers
@@ -123,17 +123,19 @@ def test_wrong_delivery_is_refused(templates: pathlib.Path, given: list[object],
         ({}, ""),
         ({"runs_ssod": True}, "remove_server.yml"),
         ({"pki_dir": "/missing"}, "has no CA"),
-        ({"groups": {}}, "a second -i"),
+        ({"has_servers": False}, "a second -i"),
         ({"missing_group": "web"}, "sso_client_group is web"),
     ],
 )
-def test_host_is_checked_and_finds_its_template_beside_the_inventory(templates: pathlib.Path, changes: dict[str, t.Any], message: str) -> None:
+def test_host_that_cannot_be_a_client_is_refused(changes: dict[str, t.Any], message: str) -> None:
     platform = {"name": "Debian", "distribution": "debian 13", "is_assumed": False, "systemd": 257, "user": "root"}
-    client = {"name": "web1", "groups": {"sso_servers": ["m1"]}, "platform": platform, "deliveries": [FILE], "is_set_up": False, "runs_ssod": False}
-    client |= {"inventory_dir": str(templates.parent / "inventory"), "search_path": [], "pki_dir": "", "check_mode": False}
-    checked = check_client(Client(**client | changes))
-    assert [message in each for each in checked["errors"]] == [True] * bool(message)
-    assert checked["deliveries"][0]["template"] == str(templates / "app.j2")
+    client = {"name": "web1", "has_servers": True, "platform": platform, "is_set_up": False, "runs_ssod": False, "pki_dir": "", "check_mode": False}
+    assert [message in each for each in client_errors(Client(**client | changes))] == [True] * bool(message)
+
+
+def test_template_is_found_beside_the_inventory(templates: pathlib.Path) -> None:
+    (delivery,), _errors = read_deliveries([FILE], list_template_directories(str(templates.parent / "inventory"), []))
+    assert delivery["template"] == str(templates / "app.j2")
 
 
 def test_servers_share_the_clients_and_a_server_asks_itself_first() -> None:

@@ -36,3 +36,9 @@ def test_site_fails_if_a_change_has_left_a_unit_down(is_site: bool, state: str, 
     hostvars = {"web1": {"__sso_client_deliveries": {"status": json.dumps({"is_running": True, "outage": "", "deliveries": [delivery]})}}}
     report = make_report(groups={}, hosts=["web1"], remaining=["web1"], hostvars=hostvars, site_parts=[""] * is_site, is_strict=False)
     assert report["errors"] == (["web1: /etc/a: a.service has failed"] if fails else [])
+
+
+def test_revoked_client_without_deliveries_needs_attention() -> None:
+    hostvars = {"web1": {"__sso_client_deliveries": {"status": "", "revocation": "the certificate of web1 has been revoked"}}}
+    _heading, row, summary = report_lines(hosts=["web1"], remaining=["web1"], hostvars=hostvars)
+    assert (row.split()[2], summary) == ("REVOKED", "NEED ATTENTION: web1")
