@@ -23,3 +23,6 @@
     - name: Change the password
       ansible.builtin.include_role:
         name: holdfast.sso.password
+
+    - name: Repeat the warnings
+      holdfast.sso._last_lines:

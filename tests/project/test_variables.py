@@ -77,4 +77,4 @@ def test_plugins_read_only_private_variables_that_a_role_defines() -> None:
     defined = {*re.findall(rf"(?m)^ *({name}):", plays), *re.findall(rf"(?:register|loop_var): ({name})", plays)}
     read = {each for path in PROJECT.glob("plugins/**/*.py") for each in re.findall(rf"""["']({name})["']""", path.read_text())}
     assert {"__sso_info", "_sso_plan"} <= read
-    assert read - defined == {"_sso_entry", "_sso_host", "_sso_os", "_sso_servers_table"}  # plugins set them
+    assert read - defined == {"_sso_entry", "_sso_host", "_sso_os", "_sso_password", "_sso_servers_table"}  # plugins set them

@@ -21,6 +21,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import pr
 
 Result = t.Mapping[str, t.Any]
 
+# In the result of a loop, the host that was asked.
+HOST = "_sso_password_host"
 # A target may quote only a part of a value. So hide every run of this many of its characters.
 MIN_HIDDEN_RUN = 6
 MAX_MESSAGE_LENGTH = 2000
@@ -72,7 +74,7 @@ def server_problem(*, result: Result) -> str:
 
 def server_errors(*, results: t.Sequence[Result]) -> list[str]:
     """The last result is that of the chosen server."""
-    problems = {each["_sso_password_host"]: server_problem(result=each) for each in results}
+    problems = {each[HOST]: server_problem(result=each) for each in results}
     return [f"{name}: {problem}" for name, problem in problems.items()] if all(problems.values()) else []
 
 
@@ -133,8 +135,8 @@ def delivery_problem(*, result: Result, entry: str, version: int) -> str:
 
 def delivery_errors(*, results: t.Sequence[Result], entry: str, version: int, accepted: t.Sequence[str] = ()) -> list[str]:
     """A host that is `accepted` need not answer."""
-    counted = [each for each in results if _read_status(each) or each["_sso_password_host"].lower() not in map(str.lower, accepted)]
-    problems = {each["_sso_password_host"]: delivery_problem(result=each, entry=entry, version=version) for each in counted}
+    counted = [each for each in results if _read_status(each) or each[HOST].lower() not in map(str.lower, accepted)]
+    problems = {each[HOST]: delivery_problem(result=each, entry=entry, version=version) for each in counted}
     errors = [f"{name} may still use the other account: {problem}" for name, problem in problems.items() if problem]
     advice = "Next: run this again when `holdfast.sso.status` shows them as current. To go on without a silent host, add -e sso_unchecked_hosts=HOST"
     return errors and [*errors, advice]
@@ -144,7 +146,7 @@ def judge_fit(*, results: t.Sequence[Result], entry: str) -> dict[str, list[str]
     """The `errors` and `warnings` from the results of `ssoctl deliver check --pending`. Its exit code 1 is a refusal."""
     errors, warnings = [], []
     for each in results:
-        host, lines = each["_sso_password_host"], str(each.get("stderr") or "").splitlines()
+        host, lines = each[HOST], str(each.get("stderr") or "").splitlines()
         if each.get("rc") == 1 and (refusals := [f"{host}: {line[4:]}" for line in lines if line.startswith("  - ")]):
             errors += refusals
         elif each.get("rc") != 0 and not _has_no_deliveries(each):
@@ -179,7 +181,7 @@ def judge_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -
     """The `errors` and `warnings` from the last results of `ssoctl deliver status --json` after a change."""
     errors, warnings = [], []
     for result in results:
-        host, status = result["_sso_password_host"], _read_status(result)
+        host, status = result[HOST], _read_status(result)
         if status is None and not _has_no_deliveries(result):
             warnings.append(f"{host} was not seen to get the new value of {entry}: {_describe_silence(result)}")
         for each in _find_unfinished(status, entry, version) if status else ():
@@ -190,7 +192,7 @@ def judge_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -
 
 def stopped_service_errors(*, results: t.Sequence[Result], entry: str, accepted: t.Sequence[str]) -> list[str]:
     """From the results of `ssoctl deliver status --json` before a change."""
-    statuses = {each["_sso_password_host"]: _read_status(each) for each in results}
+    statuses = {each[HOST]: _read_status(each) for each in results}
     errors = [
         f"{host} would keep the old value, because its service holdfast-deliver is stopped"
         for host, status in statuses.items()

@@ -6,7 +6,7 @@
         entry: "{{ sso_entry }}"
         step: read
         generate: "{{ sso_generate | holdfast.sso.as_list }}"
-        claim: "{{ _sso_password_claim or omit }}"
+        claim: "{{ _sso_password.claim or omit }}"
         caller: "{{ hostvars[_sso_password_server].sso_operator | default(sso_operator) }}"
       become: true
       delegate_to: "{{ _sso_password_server }}"

@@ -68,7 +68,7 @@ def test_every_private_variable_is_defined_and_used() -> None:
     defined, used = find_private_variables(TEXTS.values())
     in_python = {name for path in (ROOT / "plugins").rglob("*.py") for name in PRIVATE_NAME.findall(path.read_text(encoding="utf-8"))}
     # Actions set these. The task that opens a copy of a snapshot chooses the name of the last one.
-    assert used - defined == {"_sso_host", "_sso_os", "_sso_servers_table", "_sso_opened_copy"}
+    assert used - defined == {"_sso_host", "_sso_os", "_sso_password", "_sso_servers_table", "_sso_opened_copy"}
     assert {name for name in defined - used - in_python if not name.startswith("__")} == set()
 
 
