@@ -61,6 +61,11 @@ def list_outdated_directories(found: Fields) -> dict[str, str]:
     return missing | {path: wanted for path, wanted in layout.DIRECTORIES.items() if files.get(path, {}).get("permissions") != wanted}
 
 
+def _can_run(found: Fields) -> bool:
+    """Whether there is a current build, and an upgrade of the distribution has not removed its Python."""
+    return bool(found["current"]) and not found.get("lacks_python")
+
+
 def differences(found: Fields, wanted: Fields) -> list[str]:
     """What the module _ssod_install must do. `wanted` are its options."""
     build, operator = wanted["build"], wanted.get("operator")
@@ -71,10 +76,10 @@ def differences(found: Fields, wanted: Fields) -> list[str]:
             due.append("accounts")
         if list_outdated_directories(found):
             due.append("directories")
-    if found["builds"].get(build["directory"]) != build["sha256"]:
+    if found["builds"].get(build["directory"]) != build["sha256"] or (found["current"] == build["directory"] and not _can_run(found)):
         due.append("build")
-    # A server switches when it restarts. But no ssod runs yet without a current build, and the role pki needs its Python.
-    if found["current"] != build["directory"] and not (operator and found["current"]):
+    # A server switches when it restarts. But no ssod can start without a current build that runs, and the role pki needs its Python.
+    if found["current"] != build["directory"] and not (operator and _can_run(found)):
         due.append("switch")
     if not operator and has_old_builds(found, build["directory"]):
         due.append("old builds")

@@ -86,10 +86,11 @@ def describe_files(hashed: t.Iterable[str], listed: t.Iterable[str]) -> dict[str
 def read_builds(root: str) -> Fields:
     """The directories in `root`, each with the checksum that marks a complete installation, and the name of the current one."""
     names = [name for name in (os.listdir(root) if os.path.isdir(root) else ()) if name not in ("current", "previous") and not name.startswith(".")]
-    link = os.path.join(root, "current")
+    link, python = os.path.join(root, "current"), os.path.join(root, "current/bin/python")
     return {
         "builds": {name: read_file(os.path.join(root, name, ".wheelhouse")).decode(errors="replace").strip() for name in names},
         "current": os.path.basename(os.readlink(link)) if os.path.islink(link) else "",
+        "lacks_python": os.path.islink(python) and not os.path.exists(python),
     }
 
 

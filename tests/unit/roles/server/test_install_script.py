@@ -10,6 +10,7 @@ import ensurepip
 import hashlib
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import sysconfig
@@ -32,7 +33,8 @@ def make_wheel(folder: pathlib.Path, name: str) -> pathlib.Path:
     folder.mkdir(parents=True, exist_ok=True)
     path = folder / f"{name}-1.0-py3-none-any.whl"
     with zipfile.ZipFile(path, "w") as wheel:
-        wheel.writestr(f"{name}.py", "")
+        wheel.writestr(f"{name}.py", "import os, sys\ndef main(): print(sys.argv[1:], os.environ['a.b'])")
+        wheel.writestr(f"{name}-1.0.dist-info/entry_points.txt", f"[console_scripts]\n{'ssoctl' if name == 'ssod' else name} = {name}:main\n")
         wheel.writestr(f"{name}-1.0.dist-info/METADATA", f"Metadata-Version: 2.1\nName: {name}\nVersion: 1.0\n")
         wheel.writestr(f"{name}-1.0.dist-info/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n")
         wheel.writestr(f"{name}-1.0.dist-info/RECORD", "")
@@ -87,6 +89,20 @@ def test_index_of_the_inventory_replaces_that_of_the_host(tmp_path: pathlib.Path
     host = Host(tmp_path, "index")
     done = host.install(f"index-url = {(tmp_path / 'missing').as_uri()}", index_url=host.index)
     assert done.returncode == 0 and host.is_installed(), done.stderr
+
+
+def test_ssoctl_says_that_its_python_is_gone_and_the_next_installation_repairs_it(tmp_path: pathlib.Path) -> None:
+    def run_ssoctl() -> subprocess.CompletedProcess[str]:
+        return subprocess.run([host.target / "bin/ssoctl", "a b", ""], env={"a.b": "kept"}, capture_output=True, text=True, check=False)
+
+    host = Host(tmp_path, "wheelhouse")
+    shutil.copytree(host.target / ".wheels", tmp_path / "wheels")
+    host.install("")
+    (host.target / "bin/python").unlink()
+    (host.target / "bin/python").symlink_to(tmp_path / "removed")
+    assert "is gone, as after an upgrade of the distribution" in run_ssoctl().stderr
+    shutil.copytree(tmp_path / "wheels", host.target / ".wheels")
+    assert (host.install("").returncode, run_ssoctl().stdout) == (0, "['a b', ''] kept\n")
 
 
 def test_package_with_another_checksum_is_not_installed(tmp_path: pathlib.Path) -> None:
