@@ -4,7 +4,13 @@ import sqlite3
 
 from sqlalchemy.exc import CompileError, DBAPIError, SQLAlchemyError
 
-from ssod.core.ha.hints import DATABASE_LOST_RUNBOOK, HINT_FIX_DATABASE, HINT_RESTORE_DATABASE, HINT_SLOW_DATABASE
+from ssod.core.ha.hints import (
+    DATABASE_LOST_RUNBOOK,
+    HINT_DATABASE_NOT_LISTENING,
+    HINT_FIX_DATABASE,
+    HINT_RESTORE_DATABASE,
+    HINT_SLOW_DATABASE,
+)
 from ssod.db.engine.pool import LOGIN_IS_RUNNING
 from ssod.errors import SsodError
 
@@ -41,7 +47,10 @@ _DATABASE_ERROR_ADVICE = {
     "alert certificate expired": "the database refuses this host's expired certificate: run renew_certificates.yml",
     "alert certificate revoked": "the database refuses this host's revoked certificate: add the server again with add_server.yml",
     "alert unknown ca": "let the database trust the CA of this host's certificate (ssl_ca_file)",
-    "certificate verify failed": "renew the database's certificate if it has expired, or else correct sslrootcert in the URL",
+    "certificate verify failed": (
+        "renew the database's certificate if it has expired, run site.yml after pg_upgradecluster, or else correct sslrootcert"
+        " in the URL"
+    ),
     "does not match host name": "give the database a certificate for the host name in the URL",
     "server does not support SSL": "set ssl = on in postgresql.conf",
     "certificate authentication failed": "map this host's certificate to the role in pg_ident.conf",
@@ -94,7 +103,7 @@ def is_busy(error: SQLAlchemyError) -> bool:
 def database_error_next_step(error: SQLAlchemyError) -> str:
     step = find_database_error_advice(error)
     if step is None:
-        return HINT_FIX_DATABASE
+        return HINT_DATABASE_NOT_LISTENING if "Connection refused" in describe_database_error(error) else HINT_FIX_DATABASE
     return (
         f"{step}, then restart ssod"
         if step in _DB_ERROR_ADVICE_WITH_RESTART.values()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import socket
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -54,6 +55,13 @@ def test_password_does_not_depend_on_encoding_or_line_ends(cluster: Postgres, tm
     cluster.execute("ALTER ROLE app PASSWORD 'Zoë 7'")
     (tmp_path / "password").write_bytes(saved.encode(encoding))
     log_in(open_as_app(cluster, tmp_path / "password"))
+
+
+def test_closed_port_names_pg_upgradecluster_and_the_playbook() -> None:
+    with socket.socket() as closed, pytest.raises(DatabaseUnavailable) as refused:
+        closed.bind(("127.0.0.1", 0))
+        log_in(Database(create_database_engine(f"postgresql+psycopg://ssod@127.0.0.1:{closed.getsockname()[1]}/sso")))
+    assert str(refused.value.next_step).endswith("as after pg_upgradecluster: run site.yml")
 
 
 def test_new_password_is_used_without_a_restart(cluster: Postgres, tmp_path: Path) -> None:
