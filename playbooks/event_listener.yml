@@ -20,3 +20,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.monitoring
         tasks_from: listener
+
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml

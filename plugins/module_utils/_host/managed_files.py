@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import shutil
 import typing as t
 
@@ -44,3 +45,12 @@ class ManagedFile(t.NamedTuple):
             staged.write(self.content.encode(), int(mode, 8))
             staged.commit()
         module.set_default_selinux_context(self.path, False)
+
+
+def make_directory(module: SsoModule, path: str, permissions: str) -> None:
+    """`permissions` are as for a file. They are also set if the directory exists."""
+    mode, owner, group = permissions.split()
+    os.makedirs(path, int(mode, 8), exist_ok=True)
+    shutil.chown(path, owner, group)
+    os.chmod(path, int(mode, 8))
+    module.set_default_selinux_context(path, False)

@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import tempfile
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
@@ -29,3 +30,12 @@ def as_user(user: str, *argv: str) -> list[str]:
 def make_shell(module: SsoModule) -> t.Callable[[str], str]:
     """A function that runs a command of the shell, and returns what it prints, also if it fails."""
     return lambda command: str(module.run_command(["sh", "-c", command], expand_user_and_vars=False)[1]).strip()
+
+
+def find_fault(module: SsoModule, argv: t.Sequence[str], content: str) -> str:
+    """Let a program check a private file with this content. `%s` stands for its path. Return the program's complaint, or ""."""
+    with tempfile.NamedTemporaryFile(dir=module.tmpdir) as file:
+        file.write(content.encode())
+        file.flush()
+        code, output, errors = module.run_command([each.replace("%s", file.name) for each in argv], expand_user_and_vars=False, cwd="/")
+    return (f"{output}\n{errors}".strip() or f"{argv[0]} has failed") if code else ""

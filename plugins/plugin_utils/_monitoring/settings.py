@@ -17,6 +17,17 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations impo
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 
 
+def list_unknown_addresses(groups: t.Mapping[str, t.Sequence[str]], hostvars: HostVars, is_known: t.Callable[[str, str], bool]) -> dict[str, list[str]]:
+    """The monitored hosts whose address refers to facts that nobody has read, each with its variables."""
+    unknown: dict[str, list[str]] = {}
+    for group, own in (("sso_servers", "sso_address"), ("sso_event_listener", "sso_event_address")):
+        for host in groups.get(group, ()):
+            variables = hostvars[host]
+            if names := [name for name in (own, "ansible_host") if name in variables and not is_known(host, name)]:
+                unknown.setdefault(host, []).extend(names)
+    return unknown
+
+
 def find_errors(*, name: str, directory: str, configured_by_others: t.Sequence[str], missing_user: str, unknown_addresses: t.Sequence[str]) -> list[str]:
     """`configured_by_others` are the signs of somebody else's Prometheus on the host `name`, which the role would replace."""
     errors = []
@@ -80,13 +91,3 @@ def list_webhooks(*, listeners: t.Sequence[str], hostvars: HostVars, tls: str) -
     """How Alertmanager notifies the control nodes that run the rulebook. `tls` is the directory with its certificate."""
     files = {"ca_file": f"{tls}/ca.pem", "cert_file": f"{tls}/server.pem", "key_file": f"{tls}/server.key"}
     return [{"url": f"https://{_listener_address(name, hostvars)}/alerts", "http_config": {"tls_config": files}} for name in listeners]
-
-
-def list_unreached(*, servers: t.Sequence[str], targets: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
-    """Each server that Prometheus does not reach, with its address and the error. `targets` are Prometheus's active ones."""
-    found = {name: next((each for each in targets if each["labels"].get("server") == name), {}) for name in sorted(servers)}
-    return [
-        f"{name} ({target.get('scrapeUrl', 'no target yet')}): {target.get('lastError') or 'not asked yet'}"
-        for name, target in found.items()
-        if target.get("health") != "up"
-    ]

@@ -1,19 +1,9 @@
 ---
-# Prometheus and Alertmanager read the certificate for each connection, so no reload is needed.
 - name: Check whether this role has run before
   ansible.builtin.stat:
     path: "{{ _sso_monitoring_tls }}"
   register: __sso_monitoring_tls
 
-- name: Give this host a certificate, and the CAs for checking the SSO servers
-  ansible.builtin.include_role:
-    name: holdfast.sso.pki
-  vars:
-    sso_certificate_directory: "{{ _sso_monitoring_tls }}"
-    sso_certificate_owner: "{{ _sso_monitoring_user }}"
-    sso_certificate_group: "{{ _sso_monitoring_user }}"
-    sso_certificate_python: /usr/bin/python3
-    _sso_renewal:
-      # A host may monitor several environments, each with its own directory.
-      service: "prometheus-{{ (_sso_monitoring_tls | hash('sha256'))[:8] }}"
+- name: Give this host a certificate
+  ansible.builtin.import_tasks: certificate.yml
   when: __sso_monitoring_tls.stat.exists

@@ -1,13 +1,10 @@
 ---
-- name: Make the directory for our files
-  ansible.builtin.file:
-    path: "{{ sso_monitoring_directory }}"
-    state: directory
-    owner: root
-    group: root
-    mode: "0755"
-
-- name: Install Prometheus and Alertmanager
+- name: Install the packages that are missing
   holdfast.sso._packages:
-    names: "{{ _sso_monitoring_packages }}"
+    names: "{{ __sso_monitoring.missing_packages }}"
     manager: "{{ _sso_os.package_manager }}"
+  when: __sso_monitoring.missing_packages is truthy
+
+- name: Make the directories for our files
+  holdfast.sso._monitoring:
+    state: prepared

@@ -53,8 +53,7 @@ def test_monitoring_reads_the_addresses_of_hosts_that_are_not_in_the_run(tmp_pat
     server = {**local, "sso_address": "{{ ansible_facts.interfaces | first }}.example.com:7443"}
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": server}}, "sso_monitoring": {"hosts": {"mon1": local}}}))
     include = {"ansible.builtin.include_role": {"name": "holdfast.sso.monitoring", "tasks_from": "preflight", "public": True}}
-    listed = "'_monitoring.settings.list_targets' | holdfast.sso._decide(servers=['m1'], hostvars=hostvars, environment='e')"
-    targets = {"ansible.builtin.copy": {"content": f"{{{{ ({listed})[0].targets[0] }}}}", "dest": f"{tmp_path}/known"}}
+    targets = {"ansible.builtin.copy": {"content": "{{ hostvars.m1.sso_address }}", "dest": f"{tmp_path}/known"}}
     (tmp_path / "play.json").write_text(json.dumps([{"hosts": "sso_monitoring", "gather_facts": False, "tasks": [include, targets]}]))
     variables = json.dumps({"sso_monitoring_install": False, "_sso_monitoring_user": "root"})
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "--limit", "mon1", "-e", variables]

@@ -38,7 +38,7 @@ def test_a_prometheus_of_others_is_refused(tmp_path: pathlib.Path) -> None:
         include = {"ansible.builtin.include_role": {"name": "holdfast.sso.monitoring", "tasks_from": "preflight"}}
         (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [include]}]))
         unit = {"dropin": f"{tmp_path}/{{{{ inventory_hostname }}}}/it.service.d/holdfast.conf", "port": "{{ port }}"}
-        variables = {"_sso_monitoring_units": {"holdfast-test": unit}, "sso_monitoring_listen": "127.0.0.1", "_sso_monitoring_unknown": []}
+        variables = {"_sso_monitoring_units": {"holdfast-test": unit}, "sso_monitoring_listen": "127.0.0.1"}
         variables |= {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
         command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "-e", json.dumps(variables)]
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
