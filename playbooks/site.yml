@@ -59,10 +59,19 @@
   gather_facts: false
   vars_files: vars/connection.yml
   tasks:
-    - name: Run the SSO database
+    - name: Run the SSO database on one host
+      ansible.builtin.import_role:
+        name: holdfast.sso.database
+        tasks_from: converge
+        public: false
+      when: _sso_host.topology != 'database_cluster'
+
+    - name: Run the SSO database in a cluster
       ansible.builtin.include_role:
-        name: "holdfast.sso.{{ 'database_cluster' if sso_topology | default('standby_promotion') == 'database_cluster' else 'database' }}"
-      when: not (sso_topology | default('standby_promotion') == 'database_cluster' and sso_database_engine | default('postgresql') == 'external')
+        name: holdfast.sso.database_cluster
+      when:
+        - _sso_host.topology == 'database_cluster'
+        - sso_database_engine | default('postgresql') != 'external'
 
 - name: In rebuild_cluster.yml, give the cluster its master
   ansible.builtin.import_playbook: cluster/first_master.yml

@@ -28,6 +28,10 @@ def test_ssod_has_its_own_python_and_keeps_it_when_ansible_finds_another(env: En
     assert run.changes == []
 
 
+def test_the_key_of_postgresql_needs_no_python_3_9(env: Environment) -> None:
+    assert env.host("db1").run("/usr/bin/python3.12 -c 'import cryptography'").succeeded
+
+
 def test_sudo_finds_ssoctl(env: Environment) -> None:
     assert "m1" in env.ssh("m1", "runuser -u admin -- sudo ssoctl status")
 

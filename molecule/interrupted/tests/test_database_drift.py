@@ -8,16 +8,16 @@ from support.environment import Environment
 HOST = "all1"
 CONFIGURATION = "/etc/postgresql/*/main"
 PSQL = "cd / && runuser -u postgres -- psql --no-psqlrc --set ON_ERROR_STOP=1 --command"
-# Each row changes one file and one thing in the database, because one difference is enough to run all tasks of its kind.
+# Each command, by what the diff shows of its repair.
 DRIFTS = {
     "rules and privileges": {
-        "Let SSO servers log in by certificate": f"sed -i '/^host sso all all reject$/d' {CONFIGURATION}/pg_hba.conf",
-        "Make the SSO database and its owner": f"{PSQL} 'GRANT CONNECT ON DATABASE sso TO PUBLIC'",
-        "Make the directory for PostgreSQL's certificate": "chmod 0755 /etc/postgresql/tls",
+        "+host sso all all reject": f"sed -i '/^host sso all all reject$/d' {CONFIGURATION}/pg_hba.conf",
+        "REVOKE ALL ON DATABASE sso": f"{PSQL} 'GRANT CONNECT ON DATABASE sso TO PUBLIC'",
+        "/etc/postgresql/tls (0750 root postgres)": "chmod 0755 /etc/postgresql/tls",
     },
     "settings and rights": {
-        "Set TLS, the addresses to listen on": f"chmod 0666 {CONFIGURATION}/conf.d/holdfast.conf",
-        "Make the SSO database and its owner": f"{PSQL} 'ALTER ROLE ssod CREATEDB'",
+        "-# by hand": f"chmod 0666 {CONFIGURATION}/conf.d/holdfast.conf && sed -i '1i # by hand' {CONFIGURATION}/conf.d/holdfast.conf",
+        "NOCREATEDB": f"{PSQL} 'ALTER ROLE ssod CREATEDB'",
     },
 }
 
@@ -27,8 +27,8 @@ def test_drift_is_predicted_and_repaired(drift: str, env: Environment) -> None:
     for command in DRIFTS[drift].values():
         env.ssh(HOST, command)
     for arguments in (["--check"], []):
-        changes = "\n".join(env.run_playbook("site", *arguments).changes)
-        assert [task for task in DRIFTS[drift] if task not in changes] == []
+        output = env.run_playbook("site", "--diff", *arguments).output
+        assert [repair for repair in DRIFTS[drift] if repair not in output] == []
     too_much = "SELECT has_database_privilege('public', 'sso', 'CONNECT') OR rolcreatedb FROM pg_roles WHERE rolname = 'ssod'"
     assert env.ssh(HOST, f'{PSQL} "{too_much}" --tuples-only').strip() == "f"
 
@@ -36,4 +36,4 @@ def test_drift_is_predicted_and_repaired(drift: str, env: Environment) -> None:
 def test_a_complete_database_needs_few_tasks(env: Environment) -> None:
     run = env.run_playbook("site")
     assert run.changed == 0
-    assert run.output.count("TASK [holdfast.sso.database :") <= 9
+    assert run.output.count("TASK [holdfast.sso.database :") <= 3

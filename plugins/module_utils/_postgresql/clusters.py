@@ -10,10 +10,16 @@ from __future__ import annotations
 
 import glob
 import os
+import pathlib
 import re
 import shlex
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.plan import read_block
+
+# pg_upgradecluster writes this into start.conf of the old cluster, and keeps the cluster.
+UPGRADED = re.compile(r"was upgraded to a newer major version.*^manual$", re.DOTALL | re.MULTILINE)
 UNIT_FILES = ("/usr/lib/systemd/system/postgresql*.service", "/etc/systemd/system/postgresql*.service")
 
 # Runs a command of the shell, and returns what it prints.
@@ -42,6 +48,41 @@ class PostgresCluster(t.NamedTuple):
     @property
     def needs_initdb(self) -> bool:
         return self.is_from_unit and not os.path.exists(f"{self.data_directory}/PG_VERSION")
+
+    def read(self, name: str) -> str:
+        return read_text(f"{self.configuration}/{name}")
+
+
+def read_text(path: str) -> str:
+    """A missing file is empty. Other people's comments may be in any encoding."""
+    return pathlib.Path(path).read_bytes().decode(errors="surrogateescape") if os.path.isfile(path) else ""
+
+
+def choose_cluster(clusters: t.Sequence[PostgresCluster], label: str) -> PostgresCluster:
+    """The cluster with this label. Without a label, it is the only one, or else the only one that has the role's logins. Raises SsodError.
+
+    It is never one that pg_upgradecluster has replaced, because that one has old data.
+    """
+    matching = [each for each in clusters if label in ("", each.label)]
+    successors = {old: new for old in matching for new in clusters if _replaces(new, old)}
+    if label and successors:
+        new = successors[matching[0]].label
+        raise SsodError("cluster-replaced", f"pg_upgradecluster has replaced {label} with {new}: set sso_database_cluster to {new}")
+    candidates = [each for each in matching if each not in successors]
+    if len(candidates) > 1:
+        candidates = [each for each in candidates if read_block(each.read("pg_ident.conf")) is not None]
+    if len(candidates) == 1:
+        return candidates[0]
+    if not clusters:
+        raise SsodError("no-cluster", "this host has no PostgreSQL cluster: install PostgreSQL with site.yml, or make a cluster (Debian: pg_createcluster)")
+    labels = ", ".join(each.label for each in clusters)
+    raise SsodError("several-clusters", f"this host has these PostgreSQL clusters: {labels}. Set sso_database_cluster to the one for the SSO database")
+
+
+def _replaces(new: PostgresCluster, old: PostgresCluster) -> bool:
+    """An old cluster that runs again is somebody's way back."""
+    is_retired = UPGRADED.search(old.read("start.conf")) and not os.path.exists(f"{old.data_directory}/postmaster.pid")
+    return bool(is_retired) and new.name == old.name and float(new.version) > float(old.version)
 
 
 def find_clusters(shell: Shell) -> list[PostgresCluster]:

@@ -28,26 +28,29 @@ from ansible_collections.holdfast.sso.plugins.module_utils._postgresql.settings 
 
 POSTGRES_PATH_SETTINGS = ("config_file", "hba_file", "ident_file", "ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file")
 # The views pg_file_settings, pg_hba_file_rules and pg_ident_file_mappings read the files as they are now.
-# For a setting that needs a restart, "could not be applied" is not an error.
+# For a setting that needs a restart, "could not be applied" is not an error. Nor is a rule with hostssl, because our settings switch TLS on.
 POSTGRES_STATE_QUERY = """SELECT json_build_object(
   'settings', (SELECT json_agg(json_build_object('name', name, 'value', setting, 'context', context)) FROM pg_settings WHERE name IN (%s)),
   'lines', (SELECT json_agg(json_build_object('file', sourcefile, 'line', sourceline, 'name', name, 'value', setting) ORDER BY seqno)
             FROM pg_file_settings),
   'faults', (SELECT json_agg(fault) FROM (
-     SELECT format('%%s line %%s: %%s', current_setting('hba_file'), line_number, error) FROM pg_hba_file_rules WHERE error IS NOT NULL
+     SELECT format('%%s line %%s: %%s', current_setting('hba_file'), line_number, error) FROM pg_hba_file_rules
+     WHERE error <> 'hostssl record cannot match because SSL is disabled'
      UNION ALL SELECT format('%%s line %%s: %%s', current_setting('ident_file'), line_number, error)
      FROM pg_ident_file_mappings WHERE error IS NOT NULL
      UNION ALL SELECT format('%%s line %%s: %%s: %%s', f.sourcefile, f.sourceline, f.name, f.error)
      FROM pg_file_settings f LEFT JOIN pg_settings s USING (name)
      WHERE f.error IS NOT NULL AND NOT (f.error = 'setting could not be applied' AND s.context = 'postmaster')) AS f (fault)),
   'databases', (SELECT json_agg(datname) FROM pg_database WHERE NOT datistemplate),
-  'encoding', (SELECT pg_encoding_to_char(encoding) FROM pg_database WHERE datname = 'template1'),
   'loaded', extract(epoch FROM pg_conf_load_time()))"""
 # Whether a database that already has the name of the SSO database belongs to another program: it has tables, but not ours.
 FOREIGN_DATABASE_QUERY = """SELECT to_regclass('public.master_key') IS NULL
   AND EXISTS (SELECT FROM pg_tables WHERE schemaname !~ '^pg_' AND schemaname <> 'information_schema')"""
 POSTGRES_WAIT_SECONDS = 60.0  # seconds for a start, which may include a recovery, for a reload, and for a query
 POSTGRES_POLL_SECONDS = 0.1
+POSTGRES_WRITE_SECONDS = 300.0  # a write may wait for a synchronous standby
+# If somebody cancels that wait, psql prints this warning, and ends with 0.
+CANCELLED_WAIT = "canceling wait for synchronous replication"
 TIMED_OUT = 124  # the exit code of `timeout`
 
 
@@ -81,16 +84,26 @@ class PostgreSQL:
             self._module.fail_json(msg=f"PostgreSQL runs, but accepted no connection for {POSTGRES_WAIT_SECONDS:g} s: see its log")
         return False  # for example a standby that waits for its primary; its own role handles that
 
-    def query(self, sql: str, database: str = "postgres") -> str:
-        """The answer in English, whatever the host's language is."""
+    def _run_psql(self, sql: str, database: str, seconds: float) -> tuple[int, str, str]:
+        """The answer is in English, whatever the host's language is. Limits that others have set for every login do not apply."""
         environment = {"LC_ALL": "C.UTF-8", "PGCLIENTENCODING": "UTF8"}
-        environment["PGOPTIONS"] = "-c lc_messages=C -c statement_timeout=0"
+        environment["PGOPTIONS"] = "-c lc_messages=C -c client_min_messages=warning -c statement_timeout=0 -c default_transaction_read_only=off"
         psql = [os.path.join(self._binaries, "psql"), "-XAtq", "--no-password", "--dbname", database, *(self._listening_address() or [])]
         as_postgres = [self._module.get_bin_path("runuser", required=True), "-u", "postgres", "--"] if os.geteuid() == 0 else []
-        limit = [self._module.get_bin_path("timeout", required=True), f"{POSTGRES_WAIT_SECONDS:g}"]
-        code, out, err = self._module.run_command([*as_postgres, *limit, *psql, "--command", sql], environ_update=environment, cwd="/")
+        limit = [self._module.get_bin_path("timeout", required=True), f"{seconds:g}"]
+        command = [*as_postgres, *limit, *psql, "--set=ON_ERROR_STOP=1"]
+        code, out, err = self._module.run_command(command, data=sql, environ_update=environment, cwd="/")
         if code == TIMED_OUT:
-            self._module.fail_json(msg=f"PostgreSQL did not answer its administrator within {POSTGRES_WAIT_SECONDS:g} s: see its log")
+            self._module.fail_json(msg=f"PostgreSQL did not answer its administrator within {seconds:g} s: see its log")
+        return code, out, err
+
+    def execute(self, statements: t.Sequence[str]) -> None:
+        code, _unused, err = self._run_psql(";\n".join(statements), "postgres", POSTGRES_WRITE_SECONDS)
+        if code != 0 or CANCELLED_WAIT in err:
+            self._module.fail_json(msg=f"PostgreSQL has not completed a change: {err.strip()}", changed=True)
+
+    def query(self, sql: str, database: str = "postgres") -> str:
+        code, out, err = self._run_psql(sql, database, POSTGRES_WAIT_SECONDS)
         if code != 0:
             self._module.fail_json(
                 msg=f"PostgreSQL refuses its own administrator: {err.strip()}. Allow peer authentication for the Unix user postgres"

@@ -15,3 +15,5 @@ _sso_os_releases:
   "9":
     # The default stream has PostgreSQL 13.
     postgresql_server: "@postgresql:16/server"
+    # python3 is 3.9, on which ansible-core 2.23 runs no module.
+    postgresql_packages: [python3.12-cryptography]

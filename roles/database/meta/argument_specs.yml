@@ -4,7 +4,6 @@ argument_specs:
     short_description: Run the SSO database on a PostgreSQL host
     description:
       - Installs Debian's PostgreSQL with TLS and a certificate of the environment's CA, and creates the database C(sso) and its owner C(ssod).
-      - Installs C(sudo) if the host has none, because Ansible needs it to work as the user C(postgres).
       - Each SSO server logs in with its certificate. There is no password.
     author: Holdfast maintainers
     options:
@@ -42,6 +41,6 @@ argument_specs:
       sso_database_cluster:
         description: >-
           The PostgreSQL cluster to use, as C(VERSION/NAME), such as C(17/main), or C(16/postgresql) on Enterprise Linux.
-          You need it only if the host has several.
+          You need it only if a new host has several.
         type: str
         default: ""

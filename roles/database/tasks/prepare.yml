@@ -1,31 +1,18 @@
 ---
-# Does what Debian's package does by itself, and Red Hat's does not.
-- name: Make the data directory
-  ansible.builtin.command:
-    argv: [/usr/sbin/runuser, -u, postgres, --, "{{ _sso_database_binaries }}/initdb", --pgdata, "{{ _sso_cluster.data_directory }}",
-           --encoding=UTF8, --locale=C.UTF-8, --auth-local=peer, --auth-host=scram-sha-256]
-    chdir: /
-    creates: "{{ _sso_cluster.data_directory }}/PG_VERSION"
+- name: Install PostgreSQL and what Ansible's modules need
+  holdfast.sso._packages:
+    names: "{{ __sso_database_state.missing_packages }}"
+    manager: "{{ _sso_os.package_manager }}"
+  when: __sso_database_state.missing_packages is truthy
 
-- name: Prepare the cluster
-  when: not (ansible_check_mode and 'data' in __sso_database_state.unprepared)
-  block:
-    - name: Make the directory for our settings
-      ansible.builtin.file:
-        path: "{{ _sso_database_configuration }}/conf.d"
-        state: directory
-        owner: postgres
-        group: postgres
-        mode: "0700"
-      when: "'conf.d' in __sso_database_state.unprepared"
+- name: Make what the package has not made, and the directory for the certificate
+  holdfast.sso._database:
+    steps: "{{ __sso_database_state.first_steps }}"
+  register: __sso_database_state
 
-    - name: Make PostgreSQL read that directory
-      ansible.builtin.lineinfile:
-        path: "{{ _sso_database_configuration }}/postgresql.conf"
-        line: include_dir = 'conf.d'
-      when: "'conf.d' in __sso_database_state.unprepared"
-
-    - name: Start PostgreSQL at boot
-      ansible.builtin.systemd_service:
-        name: "{{ _sso_database_service }}"
-        enabled: true
+- name: Open the port of PostgreSQL in firewalld
+  holdfast.sso.firewalld_service:
+    name: holdfast-postgresql
+    ports: ["{{ sso_database_port | int }}/tcp"]
+    zone: "{{ sso_firewalld_zone }}"
+  when: sso_firewalld_zone | default('') is truthy

@@ -13,7 +13,7 @@ LAYERS = ("ubuntu", "el9", "el10")
 CONDA_PACKAGES = {
     "el9": {
         "/usr/lib/standin/python3.9": ("python=3.9", "cryptography=36"),
-        "/usr/lib/standin/python3.12": ("python=3.12",),
+        "/usr/lib/standin/python3.12": ("python=3.12", "cryptography"),
         "/usr/lib/standin/postgresql": ("postgresql=16",),
     },
 }

@@ -27,6 +27,11 @@ mkdir $site/packages
 mv $site/site-packages/cryptography $site/packages
 link $site/packages/cryptography $site/site-packages
 package "el9 el10" python3-cryptography 1
+new_site=$lib/python3.12/lib/python3.12
+mkdir $new_site/packages
+mv $new_site/site-packages/cryptography $new_site/packages
+link $new_site/packages/cryptography $new_site/site-packages
+package el9 python3.12-cryptography 1 'Requires: python3.12'
 
 # Red Hat's Python has this function. That of conda-forge is built for an older glibc.
 cat >$site/sitecustomize.py <<'EOT'

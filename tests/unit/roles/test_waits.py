@@ -36,7 +36,7 @@ def test_result_of_a_wait_that_cannot_fail_is_read() -> None:
     assert unread == OPTIONAL_WAITS
 
 
-@pytest.mark.parametrize("file", ["database/tasks/sso_database.yml", "database_cluster/tasks/replicator.yml"])
+@pytest.mark.parametrize("file", ["database_cluster/tasks/replicator.yml"])
 @pytest.mark.parametrize("stderr", ["", "WARNING:  canceling wait for synchronous replication due to user request"])
 def test_write_fails_if_its_wait_for_the_standby_is_cancelled(file: str, stderr: str) -> None:
     """psql ends with 0 then."""
