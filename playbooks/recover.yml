@@ -19,17 +19,14 @@
   any_errors_fatal: true
   vars_files: vars/connection.yml
   tasks:
-    - name: Check whether the host allows pipelining
-      holdfast.sso.server_info:
-      failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
-
     - name: Refuse a recovery that cannot work
       ansible.builtin.include_role:
         name: holdfast.sso.recovery
         tasks_from: recover_preflight
 
+# In check mode, the following plays have no hosts.
 - name: Run an SSO database
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
+  hosts: &database "{{ '!all' if ansible_check_mode else groups | holdfast.sso.host_pattern('sso_database') }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -39,10 +36,9 @@
     - name: Run an SSO database
       ansible.builtin.include_role:
         name: holdfast.sso.database
-      when: not ansible_check_mode
 
 - name: Install ssod
-  hosts: sso_servers
+  hosts: &servers "{{ '!all' if ansible_check_mode else 'sso_servers' }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -50,13 +46,14 @@
   vars_files: vars/connection.yml
   tasks:
     - name: Install ssod
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.server
         tasks_from: install
-      when: not ansible_check_mode
+        public: false
+        rolespec_validate: false
 
 - name: Recover the SSO database
-  hosts: "{{ 'sso_database[0]' if groups['sso_database'] | default([]) else 'sso_servers[0]' }}"
+  hosts: "{{ '!all' if ansible_check_mode else 'sso_database[0]' if groups['sso_database'] | default([]) else 'sso_servers[0]' }}"
   become: true
   strategy: linear
   gather_facts: false
@@ -64,51 +61,43 @@
   vars_files: vars/connection.yml
   tasks:
     - name: Recover the SSO database
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.recovery
         tasks_from: recover_database
-      when: not ansible_check_mode
+        public: false
+        rolespec_validate: false
 
-- name: Run the SSO servers
-  hosts: sso_servers
+- name: Run the SSO servers, with their master, the master secret and a new backup
+  hosts: *servers
   become: true
   strategy: linear
   gather_facts: false
   any_errors_fatal: true
   vars_files: vars/connection.yml
   tasks:
-    - name: Read what was recovered
-      ansible.builtin.include_role:
-        name: holdfast.sso.recovery
-        tasks_from: recover/read_note
-      when: not ansible_check_mode
-
-    # The next play enrols the servers, when one of them has the master secret.
-    - name: Configure and run ssod
-      ansible.builtin.include_role:
+    - name: Configure ssod
+      ansible.builtin.import_role:
         name: holdfast.sso.server
-        tasks_from: "{{ _sso_server_step }}"
-      loop: [configure, run]
-      loop_control:
-        loop_var: _sso_server_step
-      when: not ansible_check_mode
+        tasks_from: configure
+        public: false
+        rolespec_validate: false
 
-- name: Give the servers their master, the master secret and a new backup
-  hosts: sso_servers
-  become: true
-  strategy: linear
-  gather_facts: false
-  any_errors_fatal: true
-  vars_files: vars/connection.yml
-  tasks:
+    - name: Run ssod
+      ansible.builtin.import_role:
+        name: holdfast.sso.server
+        tasks_from: run
+        public: false
+        rolespec_validate: false
+
     - name: Give the servers their master, the master secret and a new backup
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.recovery
         tasks_from: recover_master
-      when: not ansible_check_mode
+        public: false
+        rolespec_validate: false
 
 - name: Lock the old servers out of PostgreSQL
-  hosts: "{{ groups | holdfast.sso.host_pattern('sso_database') }}"
+  hosts: *database
   become: true
   strategy: linear
   gather_facts: false
@@ -120,10 +109,41 @@
         name: holdfast.sso.database
         tasks_from: certificates
       vars:
-        _sso_revoked_certificates: "{{ hostvars[groups['sso_servers'][0]]._sso_old_certificates | default([]) }}"
-      when: not ansible_check_mode
+        _sso_revoked_certificates: "{{ hostvars[_sso_recovery.master].__sso_activated.revoked }}"
 
-- name: Show what you must know
+# If all hosts of a play fail, Ansible ends the run. The servers are here so that the report still follows.
+- name: Monitor the environment
+  hosts: "{{ 'sso_monitoring:sso_servers' if groups['sso_monitoring'] | default([]) and not ansible_check_mode else '!all' }}"
+  become: true
+  strategy: linear
+  gather_facts: false
+  vars_files: vars/connection.yml
+  tasks:
+    - name: Leave out the hosts without Prometheus
+      ansible.builtin.meta: end_host
+      when: "'sso_monitoring' not in group_names"
+
+    - name: Monitor the environment
+      ansible.builtin.include_role:
+        name: holdfast.sso.monitoring
+
+- name: Test every server
+  hosts: *servers
+  become: true
+  strategy: linear
+  gather_facts: false
+  any_errors_fatal: true
+  vars_files: vars/connection.yml
+  tasks:
+    - name: Test every server
+      ansible.builtin.import_role:
+        name: holdfast.sso.recovery
+        tasks_from: recover_finish
+        public: false
+        rolespec_validate: false
+
+- name: Report, and fail if something is left to do
   ansible.builtin.import_playbook: guard/last_lines.yml
   vars:
     _sso_changes_servers: true
+    _sso_shows_outcome: true

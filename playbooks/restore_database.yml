@@ -32,8 +32,13 @@
   tasks:
     - name: Run an SSO database
       ansible.builtin.include_role:
-        name: "holdfast.sso.{{ 'database_cluster' if sso_topology | default('standby_promotion') == 'database_cluster' else 'database' }}"
-      when: _sso_restore.sets_up_database and _sso_restore.note is falsy and not ansible_check_mode
+        name: holdfast.sso.database
+      when: _sso_restore.database_role == 'database'
+
+    - name: Run an SSO database in the cluster
+      ansible.builtin.include_role:
+        name: holdfast.sso.database_cluster
+      when: _sso_restore.database_role == 'database_cluster'
 
 - name: Fill the SSO database
   hosts: "{{ groups | holdfast.sso.host_pattern('_sso_restoring_server') }}"
@@ -66,7 +71,9 @@
 # site.yml refuses a cluster with a dead or missing member.
 - name: Give every server the address of the database, and set up new hosts
   ansible.builtin.import_playbook: site.yml
-  when: not ansible_check_mode and not (_sso_restore.silent_members or _sso_restore.lacks_member)
+  when:
+    - not ansible_check_mode
+    - _sso_restore.runs_site
   vars:
     _sso_is_restoring: true
     _sso_leaves_clients_out: true  # a dead client or a failed delivery must not hold up a restore
@@ -85,9 +92,9 @@
         name: holdfast.sso.server
       vars:
         _sso_is_checked: true
-      when: not ansible_check_mode and (_sso_restore.silent_members is truthy or _sso_restore.lacks_member) and sso_topology == 'cluster'
+      when: _sso_restore.runs_only_servers
 
-- name: Test every server, and report
+- name: Test every server
   hosts: sso_servers
   become: true
   strategy: linear
@@ -96,12 +103,20 @@
   vars_files: vars/connection.yml
   vars: *variables
   tasks:
-    - name: Test every server, and report
+    - name: Test every server
       ansible.builtin.include_role:
         name: holdfast.sso.recovery
-        tasks_from: "restore/{{ 'report' if ansible_check_mode else 'finish' }}"
+        tasks_from: restore/finish
+      when: not ansible_check_mode
 
-- name: Show what you must know
+    - name: Show what would be restored
+      ansible.builtin.include_role:
+        name: holdfast.sso.recovery
+        tasks_from: restore/predict
+      when: ansible_check_mode
+
+- name: Report, and fail if something is left to do
   ansible.builtin.import_playbook: guard/last_lines.yml
   vars:
     _sso_changes_servers: true
+    _sso_shows_outcome: true

@@ -11,4 +11,5 @@
     - name: Name the files that this run has changed, and repeat its warnings
       holdfast.sso._last_lines:
         changes_servers: "{{ _sso_changes_servers | default(false) }}"
+        shows_outcome: "{{ _sso_shows_outcome | default(false) }}"
       run_once: true

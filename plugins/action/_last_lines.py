@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Ends a playbook with everything that a person must do. With `changes_servers`, that includes an update of the clients."""
+"""Ends a playbook with everything that a person must do. With `changes_servers`, that includes an update of the clients.
+
+With `shows_outcome`, it begins with `__sso_outcome` of the servers, and fails if that has errors.
+"""
 
 from __future__ import annotations
 
@@ -13,13 +16,22 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.changed_files
 
 
 class ActionModule(DecidingAction):
-    SPEC = {"changes_servers": {"type": "bool", "default": False}}
+    SPEC = {name: {"type": "bool", "default": False} for name in ("changes_servers", "shows_outcome")}
 
     def execute(self, options: Result) -> Result:
-        lines, folder = [], self.variable("__sso_control_node", {})
+        outcome = self._find_outcome() if options["shows_outcome"] else {}
+        lines, folder = list(outcome.get("lines", ())), self.variable("__sso_control_node", {})
+        if outcome and (left_out := sorted(set(self.variables["ansible_play_hosts_all"]) - set(self.variables["ansible_play_hosts"]))):
+            lines.append(f"this run has left out {', '.join(left_out)}, see above. Next, when that is corrected: run site.yml")
         if options["changes_servers"]:
             lines.append(describe_old_lists(clients=self.variables["groups"].get("sso_clients", ()), check_mode=self._task.check_mode))
         if "listing" in folder:
             lines += describe_changes(before=folder["listing"], notes=folder["notes"])
         lines += repeat_warnings("\n".join(lines))
+        if outcome:
+            return show_report(self, "\n".join(lines), outcome["heading"], outcome["errors"])
         return show_report(self, lines) if lines else {}
+
+    def _find_outcome(self) -> Result:
+        outcomes = (self.variables["hostvars"][name].get("__sso_outcome") for name in self.variables["groups"]["sso_servers"])
+        return next(filter(None, outcomes), {})

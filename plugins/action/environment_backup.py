@@ -12,10 +12,12 @@ import hashlib
 import json
 import os
 import pathlib
+import shutil
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import ABOUT_SUFFIX
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import refuse_without_lockstep
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import (
     ControlNodeFileError,
     ControlNodeFiles,
@@ -39,7 +41,7 @@ INCOMPLETE_SUFFIX = ".part"
 class ActionModule(ControlNodeAction):
     PATH_OPTIONS = ("directory",)
     SPEC = {
-        "act": {"type": "str", "choices": ["begin", "keep"], "required": True},
+        "act": {"type": "str", "choices": ["begin", "keep", "discard"], "required": True},
         "directory": {"type": "path", "required": True},
         "engine": {"type": "str", "choices": ["sqlite", "postgresql", "external"], "required": True},
         "hosts": {"type": "dict"},
@@ -53,7 +55,9 @@ class ActionModule(ControlNodeAction):
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         try:
             if options["act"] == "begin":
-                return self._begin(pathlib.Path(options["directory"]), options["engine"], options["hosts"])
+                return refuse_without_lockstep(self, self._task_vars) or self._begin(pathlib.Path(options["directory"]), options["engine"], options["hosts"])
+            if options["act"] == "discard":
+                return self._discard(options["directory"])
             return self._keep(Pair(**{field.name: options[field.name] for field in dataclasses.fields(Pair)}), files)
         except OSError as error:
             raise ControlNodeFileError(f"{error.filename or options['directory']} cannot be used: {error.strerror}") from None
@@ -66,6 +70,12 @@ class ActionModule(ControlNodeAction):
         if not self._task.check_mode:
             make_directories(str(directory))
         return {"directory": str(directory), "host": choose_dump_host(engine, hosts), "made_at": f"{now:%Y-%m-%dT%H:%M:%SZ}"}
+
+    def _discard(self, directory: str) -> dict[str, t.Any]:
+        is_incomplete = directory.endswith(INCOMPLETE_SUFFIX) and os.path.isdir(directory)
+        if is_incomplete and not self._task.check_mode:
+            shutil.rmtree(directory)
+        return {"changed": is_incomplete}
 
     def _keep(self, pair: Pair, files: ControlNodeFiles) -> dict[str, t.Any]:
         with open(pair.dump_path, "rb") as dump:

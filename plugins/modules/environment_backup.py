@@ -23,11 +23,12 @@ options:
     description:
       - V(begin) chooses the host that makes the dump, and makes a private directory for the dump in O(directory).
       - V(keep) checks the dump and O(proof), adds the backup and C(manifest.json) to O(directory), and gives it its final name.
+      - V(discard) removes O(directory), unless it has its final name.
     type: str
-    choices: [begin, keep]
+    choices: [begin, keep, discard]
     required: true
   directory:
-    description: With V(begin), the directory for all dumps. With V(keep), the RV(directory) that V(begin) has returned.
+    description: With V(begin), the directory for all dumps. Otherwise, the RV(directory) that V(begin) has returned.
     type: path
     required: true
   engine:

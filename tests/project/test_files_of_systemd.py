@@ -12,11 +12,9 @@ from __future__ import annotations
 import pathlib
 import re
 
-import yaml
-from ansible.parsing.dataloader import DataLoader
-from ansible.template import Templar, trust_as_template
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import CREDENTIALS_DIRECTORY
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import layout
+from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.scratch import in_unit
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OPENS_A_FILE = re.compile(
@@ -24,23 +22,10 @@ OPENS_A_FILE = re.compile(
 )
 SOURCES = {
     str(path.relative_to(ROOT)): re.sub(r"(?m)^\s*[#;].*", "", path.read_text(encoding="utf-8"))
-    for pattern in ("playbooks/*.yml", "roles/*/[dfhtv]*/**/*")
+    for pattern in ("playbooks/*.yml", "roles/*/[dfhtv]*/**/*", "plugins/plugin_utils/_recovery/*.py")
     for path in ROOT.glob(pattern)
     if path.is_file() and path.suffix != ".pyc"
 }
-
-
-def trusted(value: object) -> object:
-    if isinstance(value, list):
-        return [trusted(each) for each in value]
-    if isinstance(value, dict):
-        return {name: trusted(each) for name, each in value.items()}
-    return trust_as_template(value) if isinstance(value, str) else value
-
-
-def evaluate(role: str, expression: str, **given: object) -> list[str]:
-    variables = trusted(yaml.safe_load(SOURCES[f"roles/{role}/vars/main.yml"]) | given)
-    return list(Templar(DataLoader(), variables).evaluate_expression(trust_as_template(expression)))
 
 
 def count_in_sources(pattern: re.Pattern[str]) -> dict[str, int]:
@@ -49,7 +34,7 @@ def count_in_sources(pattern: re.Pattern[str]) -> dict[str, int]:
 
 def test_no_other_setting_lets_systemd_open_a_file() -> None:
     """If you add one, test its path below."""
-    assert count_in_sources(OPENS_A_FILE) == {"roles/recovery/vars/main.yml": 1, "roles/server/templates/sealing.conf.j2": 1}
+    assert count_in_sources(OPENS_A_FILE) == {"plugins/plugin_utils/_recovery/scratch.py": 1, "roles/server/templates/sealing.conf.j2": 1}
 
 
 def test_delivered_credentials_are_below_etc() -> None:
@@ -59,11 +44,11 @@ def test_delivered_credentials_are_below_etc() -> None:
 def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command() -> None:
     others = {"roles/cluster/files/sso-cluster-guard": 1}
     others["roles/database_cluster/tasks/restart_here.yml"] = 1
-    assert count_in_sources(re.compile("systemd-run")) == {"roles/recovery/vars/main.yml": 1, **others}
+    assert count_in_sources(re.compile("systemd-run")) == {"plugins/plugin_utils/_recovery/scratch.py": 1, **others}
 
 
 def test_unit_of_the_recovery_loads_credentials_only_from_run_and_starts_with_a_program_of_usr() -> None:
-    command = evaluate("recovery", "_sso_in_unit", _sso_opener={"files": ["share", "other share"]}, _sso_unit_properties=[])
+    command = in_unit({"files": ["share", "other share"]}, [])
     assert [word.rpartition(":")[2] for word in command if OPENS_A_FILE.search(word)] == ["/run/holdfast-proof/opener-0", "/run/holdfast-proof/opener-1"]
     assert command[-1] == "/usr/bin/env"
 

@@ -15,3 +15,5 @@ def test_deleted_file_is_restored_and_never_begun_again(env: Environment, read_p
     env.run_playbook("restore_database")
     assert read_password() == password
     env.wait_until_healthy()
+    assert env.run_playbook("site").changes == []
+    assert list((env.state / "control").rglob(".restoring")) == []

@@ -134,14 +134,19 @@ def test_group_that_the_new_hosts_lack_is_refused_by_name(env: Environment, disa
 
 def test_recovery_that_was_killed_twice_is_completed(env: Environment, disaster: Disaster, report: Report) -> None:
     use_installed_ssod(env, NEW_DATABASE)
-    for task in ("Prepare it for the new servers", "Back up the master secret here"):
+    for task in ("Prepare it for the new servers", "Make the directory for backups on the master"):
         with env.start_playbook("recover", *disaster.options(), *RENAMED) as playbook:
             playbook.wait_for_output(task)
         env.wait_for_modules([NEW_SERVER, NEW_DATABASE])
     run = env.run_playbook("recover", *disaster.options(), *RENAMED)
     report.seconds("recover", run.seconds)
-    assert "is recovered, as elsewhere" in run.output
-    assert "role_member sso_administrator/user:nobody" in run.text
+    last_lines = run.text.rpartition("PLAY [")[2]
+    assert "is recovered, as elsewhere" in last_lines
+    assert "role_member sso_administrator/user:nobody" in last_lines
+
+
+def test_site_changes_nothing_after_a_recovery(env: Environment, disaster: Disaster) -> None:
+    assert env.run_playbook("site", "-e", f"sso_backup_passphrase_file={disaster.files / 'passphrase'}").changes == []
 
 
 def test_only_the_forged_row_of_the_dump_is_rejected(env: Environment, disaster: Disaster) -> None:

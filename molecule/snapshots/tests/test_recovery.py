@@ -148,7 +148,13 @@ def test_killed_recovery_is_completed(env: Environment, disaster: Disaster, repo
     env.wait_for_modules(NEW_SITE)
     run = env.run_playbook("recover", *disaster.options())
     report.seconds("recover", run.seconds)
-    assert f"environment {disaster.environment_id} is recovered" in run.text
+    assert f"environment {disaster.environment_id} is recovered" in run.text.rpartition("PLAY [")[2]
+
+
+def test_nothing_unpacked_is_left_and_the_master_secret_has_a_new_backup(env: Environment, disaster: Disaster) -> None:
+    assert list((env.state / "control").rglob("*.sqlite")) == []
+    assert [env.ssh(host, "ls -d /var/cache/holdfast-proof /run/holdfast-proof /var/tmp/*.snapshot", check=False) for host in NEW_SITE] == ["", ""]
+    assert "new:/var/backups" in env.status("new")["environment"]["backup_place"]
 
 
 def test_every_saved_value_is_back(env: Environment, disaster: Disaster) -> None:
@@ -183,4 +189,5 @@ def test_file_is_recovered_to_one_host_with_sqlite(env: Environment, disaster: D
     variables = {"sso_environment": "single", "sso_control_dir": f"{env.state}/single"}
     with env.using(inventories=[write_inventory("single", variables, sso_servers=["single"])]):
         env.run_playbook("recover", *disaster.options(disaster.safe / disaster.snapshot))
+        assert env.run_playbook("site", *disaster.options()).changes == []
     assert env.api("single", "GET", f"{VALUES}/first?reveal=true")["properties"]["password"] == disaster.saved["first"]

@@ -7,12 +7,16 @@
 """Decides whether an environment can be recovered from a snapshot, or from a dump of its SSO database and a backup of its master secret."""
 
 import dataclasses
-import json
 import os
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.layout import CONFIG, SEALED_KEYRING, SQLITE_DATABASE
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import STANDBY_TOPOLOGY, Groups
 from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.snapshot_source import local_file
+
+Fields = t.Mapping[str, t.Any]
+# What a host holds are files, the lines of its mark, and parts that begin like these.
+DATABASE_PART, ENVIRONMENT_PART = "the database sso of PostgreSQL", "environment "
 
 
 @dataclasses.dataclass(frozen=True)
@@ -27,7 +31,7 @@ class RecoveryPreflight:
     secret: str
     groups: Groups
     kind: str = ""  # what files/sso-dump-kind prints, such as "postgresql 17"
-    sha256: str = ""
+    mark: str = ""  # what the hosts of this recovery have among their parts
     opener_fault: str = ""
     topology: str = STANDBY_TOPOLOGY
     engine: str = "postgresql"
@@ -48,11 +52,46 @@ class RecoveryPreflight:
 
     @property
     def database_host(self) -> str:
-        return next(iter(self.groups.get("sso_database") or self.groups.get("sso_servers") or ()), "")
+        return choose_database_host(self.groups)
 
     @property
     def master(self) -> str:
         return next(iter(self.groups.get("sso_master") or self.groups.get("sso_servers") or ()), "")
+
+
+def choose_database_host(groups: Groups) -> str:
+    return next(iter(groups.get("sso_database") or groups.get("sso_servers") or ()), "")
+
+
+def drop_stale_mark(parts: t.Sequence[str], environments: t.Collection[str]) -> list[str]:
+    """A mark outlasts the removal of its environment. It does not count on a host whose ledger has only other `environments`."""
+    marked = {each.removeprefix(ENVIRONMENT_PART) for each in parts if each.startswith(ENVIRONMENT_PART)}
+    is_stale = marked and environments and marked.isdisjoint(environments)
+    return [each for each in parts if not is_stale or each.startswith(("/", DATABASE_PART))]
+
+
+def plan_recovery(recovery: RecoveryPreflight) -> dict[str, t.Any]:
+    """What a recovery without errors has left to do.
+
+    It `unpacks` its snapshot until the database and a server have all that is in it. `errors_if_empty` apply if the database turns out to
+    have no data: servers run only after a recovery has filled it, so it was lost since.
+    """
+    holds = recovery.holds or {}
+    parts, on_database_host = [part for each in holds.values() for part in each], holds[recovery.database_host]
+    is_filled = any(each == SQLITE_DATABASE or each.startswith(DATABASE_PART) for each in on_database_host)
+    return {
+        **{name: getattr(recovery, name) for name in ("dump", "secret", "mark", "master", "database_host")},
+        "is_from_sqlite": recovery.dump_engine == "sqlite",
+        "environment": next((each for each in parts if each.startswith(ENVIRONMENT_PART)), ""),
+        "trying_host": "" if recovery.mark in on_database_host else recovery.database_host,
+        "unpacks": bool(recovery.snapshot) and not (is_filled and SEALED_KEYRING in parts),
+        "errors_if_empty": [
+            f"{name} holds an environment already, and the SSO database has no data: run restore_database.yml, or remove the environment"
+            " there first (docs/operations/removal.md)"
+            for name, each in holds.items()
+            if CONFIG in each
+        ],
+    }
 
 
 def recovery_errors(recovery: RecoveryPreflight) -> list[str]:
@@ -122,15 +161,33 @@ def _database_dump_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
 def _host_not_empty_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
     """Hosts that already have an environment, unless it comes from an interrupted recovery of the same dump."""
     for name, parts in (recovery.holds or {}).items():
-        if parts and not (recovery.sha256 and recovery.sha256 in parts):
+        if parts and not (recovery.mark and recovery.mark in parts):
             yield f"{name} holds an environment already ({', '.join(parts)}): name empty hosts, or remove it there first (docs/operations/removal.md)"
 
 
-def secret_backups(paths: t.Sequence[str], contents: t.Sequence[str]) -> list[dict[str, t.Any]]:
-    """The backups of the master secret, the newest last. The arguments are the paths and contents of their files FILE.about.json."""
-    backups = [
-        {"path": path.removesuffix(".about.json"), "key_ids": metadata.get("key_ids", [])}
-        | {name: metadata[name] for name in ("made_at", "sha256", "protection")}
-        for path, metadata in dict(zip(paths, map(json.loads, contents), strict=False)).items()
+def unsigned_errors(proof: Fields, *, adopts: bool) -> list[str]:
+    if adopts or not proof["unsigned"]:
+        return []
+    return [
+        "most rows of this database are not signed, so the servers would reject them",
+        "if the old servers signed their rows, somebody has removed the signatures: use an older snapshot or dump",
+        "if you trust this one, run this again with -e sso_adopt_rights=true, and read the list of adopted rights",
     ]
-    return sorted(backups, key=lambda backup: backup["made_at"])
+
+
+def list_needed_groups(principals: t.Iterable[str], renamed: t.Mapping[str, str]) -> list[str]:
+    """The Unix groups that have rights, under their new names."""
+    return sorted({name.removeprefix("group:") for name in (renamed.get(each, each) for each in principals) if name.startswith("group:")})
+
+
+def group_errors(needed: t.Sequence[str], answers: t.Sequence[Fields]) -> list[str]:
+    """Each answer is the result of `getent group` on the server `item`. That ends with 2 if a group is missing."""
+    errors = []
+    for answer in answers if needed else ():
+        if answer.get("rc") not in (0, 2):
+            errors.append(f"the groups of {answer['item']} cannot be read: {answer.get('stderr') or answer.get('msg')}")
+            continue
+        found = {line.partition(":")[0] for line in answer["stdout"].splitlines()}
+        errors += [f"{answer['item']} has no group {group}" for group in needed if group not in found]
+    advice = 'create these groups on the hosts, or give them other names in sso_recover_principals ({"group:OLD": "group:NEW"}); then run this again'
+    return [*errors, advice] if errors else []

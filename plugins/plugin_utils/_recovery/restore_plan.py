@@ -140,6 +140,22 @@ def plan_restore(restore: Restore) -> dict[str, t.Any]:
     }
 
 
+def choose_plays(plan: Fields, *, topology: str, check_mode: bool) -> dict[str, t.Any]:
+    """Which plays of restore_database.yml have work. `source` is what the run opens: a `dump`, a `snapshot`, or "" if an earlier run has.
+
+    site.yml refuses a cluster with a dead or missing member. Then the servers still need the address of the database, unless that is part of
+    the cluster.
+    """
+    is_incomplete = bool(plan["silent_members"] or plan["lacks_member"])
+    role = "database_cluster" if topology == "database_cluster" else "database"
+    return {
+        "source": "" if plan["note"] else "dump" if plan["request"]["dump"] else "snapshot",
+        "database_role": role if plan["sets_up_database"] and not (plan["note"] or check_mode) else "",
+        "runs_site": not (is_incomplete or check_mode),
+        "runs_only_servers": is_incomplete and topology == "cluster" and not check_mode,
+    }
+
+
 def _choose_newer_rows(choice: str, request: Fields) -> str:
     """Whoever names a snapshot or a dump may want its older state. A place stands for its newest snapshot."""
     if choice != "auto":

@@ -62,6 +62,24 @@ def choose_snapshot(found: t.Mapping[str, Fields], wanted: str, plan: Fields) ->
     }
 
 
+def list_attempts(copies: t.Sequence[Fields], server: str) -> list[Fields]:
+    """For each copy, its `host` first carries it to the control node, unless that is the `server`. Then the server opens it."""
+    attempts: list[Fields] = []
+    for copy in copies:
+        if is_carried := copy["host"] != server:
+            attempts.append({**copy, "only_carries": True})
+        attempts.append({**copy, "host": server, "only_carries": False, "is_carried": is_carried})
+    return attempts
+
+
+def advise_on_bad_copies(faults: t.Sequence[str], previous: str, passphrase_file: str) -> str:
+    """What to do if no copy opens, or "". An earlier snapshot does not help against a wrong or missing key."""
+    if any("another passphrase" in each for each in faults):
+        return f"{passphrase_file} does not open it: name the right file with -e sso_backup_passphrase_file=FILE"
+    lacks_key = any("sso_backup_share_files" in each for each in faults)
+    return f"to use the one before it, add -e sso_snapshot={previous}" if previous and not lacks_key else ""
+
+
 def _offer(copies: t.Sequence[Copy]) -> str:
     if not copies:
         return "Name a file or a place in sso_snapshot, or a dump in sso_recover_dump"

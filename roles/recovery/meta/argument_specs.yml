@@ -103,7 +103,7 @@ argument_specs:
     options: *recover
   recover_master:
     short_description: Give the new servers their master, the master secret and a new backup
-    description: Last step of C(recover.yml). Run it on all servers.
+    description: Later step of C(recover.yml). Run it on all servers.
     options:
       <<: *recover
       sso_operator: *operator

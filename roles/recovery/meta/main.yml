@@ -13,4 +13,5 @@ galaxy_info:
       versions: [noble]
     - name: EL
       versions: ["9", "10"]
-dependencies: []
+dependencies:
+  - role: holdfast.sso.common  # it has the defaults for a temporary ssod

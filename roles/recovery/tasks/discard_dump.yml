@@ -1,12 +1,10 @@
 ---
 # Runs after a failure, which Ansible has printed. A dump cannot be recovered without a backup of the master secret that opens it.
 - name: Remove the dump from the control node
-  holdfast.sso._on_control_node:
-    module: ansible.builtin.file
-    args:
-      path: "{{ _sso_dumped.__sso_dump.directory }}"
-      state: absent
-  when: not ansible_check_mode
+  holdfast.sso.environment_backup:
+    act: discard
+    directory: "{{ _sso_dumped.__sso_dump.directory }}"
+    engine: "{{ sso_database_engine }}"
 
 - name: Report that no dump was kept
   holdfast.sso._refuse:

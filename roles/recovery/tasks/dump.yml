@@ -1,9 +1,5 @@
 ---
 # Run this on the hosts of the SSO database. It makes one dump on the control node, and writes nothing to the database.
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
 - name: Find the PostgreSQL cluster
   holdfast.sso.database_state:
     cluster: "{{ sso_database_cluster | default('', true) }}"
@@ -24,7 +20,7 @@
 - name: Choose the host of the dump, and make a directory for the dump on the control node
   holdfast.sso.environment_backup:
     act: begin
-    directory: "{{ _sso_environment_backup_dir }}"
+    directory: "{{ sso_environment_backup_dir }}"
     engine: "{{ sso_database_engine }}"
     hosts: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, '__sso_primary'))) }}"
   run_once: true

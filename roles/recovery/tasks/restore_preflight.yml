@@ -1,9 +1,5 @@
 ---
-# Runs on all hosts of the environment. It changes no host, and does the same in check mode.
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
+# Runs on all hosts of the environment. It does the same in check mode. plugins/action/_restore_database.py has the steps.
 - name: Check which hosts answer, and refuse an inventory that cannot work
   ansible.builtin.include_role:
     name: holdfast.sso.common
@@ -12,46 +8,51 @@
     _sso_restores_database: true
     _sso_is_first_play: true
 
-- name: Plan the restore
-  ansible.builtin.set_fact:
-    _sso_restore: >-
-      {{ '_recovery.restore_plan.plan_restore' | holdfast.sso._decide(
-           states=dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info'))),
-           groups=groups, now=now().timestamp(), topology=sso_topology, engine=sso_database_engine, snapshot=sso_snapshot,
-           dump=_sso_restore_dump, replace=sso_replace_database | bool, newer_rows=sso_newer_rows) }}
-  run_once: true
-
 - name: Refuse a restore that cannot work, and list every reason
-  holdfast.sso._refuse:
-    heading: the restore was refused, and nothing was changed
-    reasons: "{{ _sso_restore.errors }}"
+  holdfast.sso._restore_database:
+    step: plan
+  delegate_to: "{{ inventory_hostname }}"
   run_once: true
+  register: _sso_restore
 
 - name: Open the snapshot or the dump, unless an interrupted run has restored it
-  when: _sso_restore.note is falsy
-  check_mode: false
+  when: _sso_restore.source != ''
   any_errors_fatal: true
   block:
     - name: Read the ledgers of the servers
       ansible.builtin.slurp:
-        src: "{{ _sso_state }}/ledger.json"
+        src: /var/lib/ssod/ledger.json
       delegate_to: "{{ item }}"
       loop: "{{ _sso_restore.ledger_hosts }}"
       run_once: true
       register: __sso_ledgers
 
-    - name: Open the snapshot or the dump in a scratch place
-      ansible.builtin.include_tasks: "restore/{{ 'dump' if _sso_restore_dump else 'snapshot' }}.yml"
-      vars:
-        _sso_kept_in: "{{ '' if ansible_check_mode else _sso_restore_dir }}"
+    - name: Open the snapshot
+      ansible.builtin.include_tasks: restore/snapshot.yml
+      when: _sso_restore.source == 'snapshot'
+
+    - name: Open the dump
+      ansible.builtin.include_tasks: restore/dump.yml
+      when: _sso_restore.source == 'dump'
+
+- name: Refuse data that does not open, or whose rows are not signed
+  holdfast.sso._restore_database:
+    step: describe
+  delegate_to: "{{ inventory_hostname }}"
+  run_once: true
+  register: _sso_restored
 
 # In check mode, the last play shows this.
-- name: Show what is restored
-  ansible.builtin.import_tasks: restore/report.yml
-  when: not ansible_check_mode
+- name: Begin the restore
+  when:
+    - inventory_hostname == _sso_restore.server
+    - not ansible_check_mode
+  block:
+    - name: Show what is restored
+      holdfast.sso._report:
+        msg: "{{ lookup('ansible.builtin.template', 'restore.txt.j2') }}"
 
-- name: Name the server that fills the database
-  ansible.builtin.group_by:
-    key: _sso_restoring_server
-  changed_when: false
-  when: inventory_hostname == _sso_restore.server and not ansible_check_mode
+    - name: Name the server that fills the database
+      ansible.builtin.group_by:
+        key: _sso_restoring_server
+      changed_when: false

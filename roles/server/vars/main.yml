@@ -28,7 +28,7 @@ _sso_lists_server_keys: >-
 _sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
 _sso_left_out: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) | sort }}"
 _sso_services: "{{ ansible_play_batch | map('extract', hostvars, '__sso_service') }}"
-# A new environment has no signer yet. Its first master secret signs the enrolments. The role recovery names its own signer.
+# A new environment has no signer yet. Its first master secret signs the enrolments.
 _sso_signer: "{{ _sso_plan.signers | reject('in', _sso_left_out) | first | default(inventory_hostname) }}"
 
 # site.yml has checked all hosts in its first play.

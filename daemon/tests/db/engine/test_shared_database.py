@@ -11,7 +11,6 @@ from urllib.parse import quote
 
 import psycopg
 import pytest
-import yaml
 from postgres import SUPERUSER, Postgres
 from sqlalchemy import create_engine, make_url, text
 from sqlalchemy.exc import DBAPIError
@@ -211,8 +210,7 @@ def test_server_hears_only_its_own_environment_and_changes_without_an_origin(sha
 
 
 def test_recovery_moves_the_only_environment_to_public(shared: SharedDatabase) -> None:
-    variables = Path(__file__).parents[4] / "roles/recovery/vars/engines/postgresql.yml"
-    move = yaml.safe_load(variables.read_text())["_sso_move_to_public"]
+    move = (Path(__file__).parents[4] / "roles/recovery/files/move-to-public.sql").read_text()
     migrate(shared.url("production"))
     shared.execute(move)
     shared.execute(move)

@@ -24,13 +24,13 @@ def killed_run(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def run(directory: pathlib.Path, systemctl_code: int, **options: object) -> Outcome:
     (directory / "systemctl").write_text(f'#!/bin/sh\necho "$@" >"$0.txt"\nexit {systemctl_code}\n')
     (directory / "systemctl").chmod(0o755)
-    return run_module("scratch_place", path=str(directory / "place"), credentials=str(directory / "memory"), unit="proof", **options)
+    return run_module("_scratch_place", path=str(directory / "place"), credentials=str(directory / "memory"), unit="proof", **options)
 
 
 def test_a_new_place_replaces_that_of_a_killed_run(tmp_path: pathlib.Path) -> None:
     assert run(tmp_path, 0, programs={"prove": "text\n"}).changed
     modes = {str(path.relative_to(tmp_path)): path.stat().st_mode & 0o777 for name in ("place", "memory") for path in tmp_path.glob(f"{name}/*")}
-    assert modes == {"place/passwd": 0o644, "place/prove": 0o755, "place/ssod": 0o711}
+    assert modes == {"place/passwd": 0o644, "place/prove": 0o755, "place/ssod": 0o711, "place/given": 0o700, "place/fetched": 0o700}
     assert [(tmp_path / name).stat().st_mode & 0o777 for name in ("place", "memory")] == [0o711, 0o700]
     assert (tmp_path / "systemctl.txt").read_text() == "stop proof.service\n"
 

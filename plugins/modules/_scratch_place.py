@@ -10,8 +10,8 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 ---
-module: scratch_place
-short_description: "Internal: make or remove the place in which a dump or a snapshot is tested"
+module: _scratch_place
+short_description: "Private: make or remove the place in which a dump or a snapshot is tested"
 version_added: 0.2.0
 author:
   - Holdfast maintainers (!UNKNOWN)
@@ -21,7 +21,9 @@ description:
   - The role C(recovery) uses this module, as root.
 options:
   path:
-    description: The scratch place. It gets O(programs), a file C(passwd) with the only user of the test, and an empty directory C(ssod).
+    description:
+      The scratch place. It gets O(programs), a file C(passwd) with the only user of the test, and the empty directories C(ssod), C(given) and
+      C(fetched).
     type: path
     required: true
   credentials:
@@ -57,7 +59,7 @@ attributes:
 
 EXAMPLES = r"""
 - name: Remove the scratch place
-  holdfast.sso.scratch_place:
+  holdfast.sso._scratch_place:
     path: /var/cache/holdfast-proof
     credentials: /run/holdfast-proof
     unit: holdfast-proof
@@ -105,7 +107,7 @@ def remove_directory(path: pathlib.Path) -> bool:
 
 
 def make_place(place: pathlib.Path, credentials: pathlib.Path, programs: t.Mapping[str, str]) -> None:
-    for directory, mode in ((credentials, 0o700), (place, 0o711), (place / "ssod", 0o711)):
+    for directory, mode in ((credentials, 0o700), (place, 0o711), (place / "ssod", 0o711), (place / "given", 0o700), (place / "fetched", 0o700)):
         directory.mkdir(mode)
         directory.chmod(mode)  # whatever the umask is
     for name, text, mode in (("passwd", USERS, 0o644), *((name, text, 0o755) for name, text in programs.items())):
