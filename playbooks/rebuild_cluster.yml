@@ -53,11 +53,21 @@
   vars_files: vars/connection.yml
   vars: *variables
   tasks:
-    - name: Block the lost members in the SSO database
+    - name: Leave out a database that others run, and every one in check mode
+      ansible.builtin.meta: end_host
+      when: ansible_check_mode or sso_database_engine | default('postgresql') != 'postgresql'
+
+    - name: Block the lost members in the database cluster
       ansible.builtin.include_role:
-        name: "holdfast.sso.{{ 'database_cluster' if sso_topology == 'database_cluster' else 'database' }}"
+        name: holdfast.sso.database_cluster
         tasks_from: certificates
-      when: sso_database_engine | default('postgresql') == 'postgresql' and not ansible_check_mode
+      when: sso_topology == 'database_cluster'
+
+    - name: Block the lost members in a single database
+      ansible.builtin.include_role:
+        name: holdfast.sso.database
+        tasks_from: certificates
+      when: sso_topology != 'database_cluster'
 
 - name: Report
   hosts: sso_servers

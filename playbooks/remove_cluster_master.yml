@@ -29,3 +29,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.cluster_master
         tasks_from: remove
+
+- name: Show what you must know
+  ansible.builtin.import_playbook: guard/last_lines.yml

@@ -24,12 +24,6 @@
         # A restore and a rebuild run site.yml as one of their later steps.
         _sso_is_first_play: "{{ not _sso_leaves_clients_out | default(false) }}"
 
-    - name: Find the members of the cluster that the inventory lists as something else
-      ansible.builtin.group_by:
-        key: _sso_former_members
-      changed_when: false
-      when: "'sso_cluster' not in group_names and 'agent' in _sso_host.found.parts"
-
 # The role client checks a client again before its own upgrade, because it may be upgraded later than the servers.
 - name: Refuse an upgrade that would stop a delivery
   hosts: "{{ _sso_deliverers if _sso_surveyed | map(attribute='_sso_plan.checks_deliveries', default=false) is any else '!all' }}"

@@ -2,28 +2,27 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the module cluster_configuration with XML that is not among the task's options, because Ansible may print those.
+"""Gives the cluster a fence device for each member, with the module cluster_configuration.
 
-Runs cluster_configuration with the XML in a variable. With `display_args_to_stdout`, Ansible prints the options of a task. `no_log` would
-prevent that, but would also hide the diff and the errors.
+The XML has passwords, so it is no option of the task: with `display_args_to_stdout`, Ansible would print it. `no_log` would prevent that, but
+would also hide the diff and the errors.
 
 Options:
-  xml_variable  The name of the variable that has the XML.
-  properties    As for cluster_configuration.
-  nodes         As for cluster_configuration.
-  wait          As for cluster_configuration.
+  properties  As for cluster_configuration.
 """
 
 from __future__ import annotations
 
-import typing as t
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.cluster_action import ClusterAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.fencing import fencing_xml
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import fence_device
 
-from ansible.plugins.action import ActionBase
 
+class ActionModule(ClusterAction):
+    SPEC = {"properties": {"type": "dict", "default": {}}}
 
-class ActionModule(ActionBase):
-    def run(self, tmp: None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
-        super().run(tmp, task_vars)
-        options = dict(self._task.args)
-        options["xml"] = self._templar.template((task_vars or {})[options.pop("xml_variable")])
-        return self._execute_module("holdfast.sso.cluster_configuration", options, task_vars=task_vars)
+    def execute(self, options: Result) -> Result:
+        xml = fencing_xml({name: fence_device(self.hostvars[name]) for name in self.members})
+        arguments = {"xml": xml, "properties": options["properties"], "nodes": self.members, "wait": 120}
+        return self._execute_module("holdfast.sso.cluster_configuration", arguments, task_vars=self.variables)

@@ -22,7 +22,7 @@ options:
     type: bool
     default: false
   addresses:
-    description: Names or addresses to look up, besides those in C(corosync.conf).
+    description: Names or addresses to look up, besides those in C(corosync.conf). The action C(_cluster_survey) sets this and the next options.
     type: list
     elements: str
     default: []
@@ -59,8 +59,10 @@ import time
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.holdfast.sso.plugins.module_utils._host.files import read_file_if_exists, sha256_hex
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker import failover
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import (
+    AUTHKEY,
     CONFIG,
     MARKER,
     parse_nodes,
@@ -158,6 +160,7 @@ def read_member(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         "author": author,
         "config": config,
         "has_resources": "<primitive " in cib or "<bundle " in cib,
+        "key_checksum": sha256_hex(read_file_if_exists(AUTHKEY)) or "",
         "given_up": read_text("/etc/corosync/holdfast-rebuild"),
         "loaded": loaded,
         "joined": joined,

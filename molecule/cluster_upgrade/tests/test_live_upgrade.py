@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -32,7 +33,15 @@ def test_upgrade_restarts_no_postgresql_and_loses_no_write(cluster: Cluster, rep
 
 
 def test_second_run_changes_nothing(cluster: Cluster) -> None:
-    assert cluster.env.run_playbook("site").changes == []
+    run = cluster.env.run_playbook("site")
+    assert run.changes == []
+    assert len(re.findall(r"TASK \[holdfast.sso.(?:cluster|cluster_master|database_cluster) :", run.output)) <= 75
+
+
+def test_check_mode_shows_a_new_property_of_the_cluster(cluster: Cluster) -> None:
+    run = cluster.env.run_playbook("site", "--check", "--diff", "-e", '{"sso_cluster_properties": {"cluster-delay": "61s"}}')
+    assert 'value="61s"' in run.output
+    assert "cluster-delay" not in cluster.env.ssh("c1", "cibadmin --query --scope crm_config")
 
 
 def test_upgraded_cluster_fails_over(cluster: Cluster, report: Report) -> None:

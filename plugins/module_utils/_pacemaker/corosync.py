@@ -13,6 +13,7 @@ import typing as t
 
 Nodes = t.Mapping[str, t.Mapping[str, t.Any]]  # the `id` and the `address` of each node, by its name
 
+AUTHKEY = "/etc/corosync/authkey"
 CONFIG = "/etc/corosync/corosync.conf"
 MARKER = "# A cluster of holdfast.sso."
 

@@ -6,6 +6,7 @@
 
 """Decides which packages a fence agent needs, and which input Pacemaker gives the agent to switch off a member. This module runs no agent."""
 
+import html
 import re
 import typing as t
 
@@ -59,6 +60,20 @@ SINGLE_MACHINE_FENCE_AGENTS = re.compile(r"^fence_(alom|amt|drac|idrac|ilo|ilo2|
 # This option has two names.
 FENCE_PLUG_OPTIONS = ("port", "plug")
 
+DEVICE_XML = """
+<primitive id="sso-fence-{name}" class="stonith" type="{agent}">
+  <instance_attributes id="sso-fence-{name}-parameters">{pairs}</instance_attributes>
+  <meta_attributes id="sso-fence-{name}-meta"><nvpair id="sso-fence-{name}-stickiness" name="resource-stickiness" value="0"/></meta_attributes>
+  <operations>
+    <op id="sso-fence-{name}-start" name="start" interval="0s" timeout="60s"/>
+    <op id="sso-fence-{name}-monitor" name="monitor" interval="60s" timeout="60s"/>
+  </operations>
+</primitive>"""
+LOCATIONS_XML = """
+<rsc_location id="sso-fence-{name}-not-itself" rsc="sso-fence-{name}" node="{name}" score="-INFINITY"/>
+<rsc_location id="sso-fence-{name}-next" rsc="sso-fence-{name}" node="{next}" score="100"/>"""
+DEFAULTS_XML = '<meta_attributes id="sso-defaults"><nvpair id="sso-defaults-stickiness" name="resource-stickiness" value="100"/></meta_attributes>'
+
 Parameters = t.Mapping[str, t.Any]
 
 
@@ -110,6 +125,17 @@ def fence_device(parameters: Parameters, member: str) -> dict[str, str]:
     if "plug" in parameters and "port" not in parameters:
         defaults["pcmk_host_argument"] = "plug"
     return defaults | {name: format_fence_parameter(value) for name, value in parameters.items()}
+
+
+def fencing_xml(devices: t.Mapping[str, tuple[str, Parameters]]) -> str:
+    """How each member is powered off, with the passwords. Its device runs on the next member, so it works when the member is lost."""
+    names, resources, locations = list(devices), "", ""
+    for number, (name, (agent, parameters)) in enumerate(devices.items(), start=1):
+        values = sorted(fence_device(parameters, name).items(), key=lambda pair: pair[0].lower())
+        pairs = "".join(f'<nvpair id="sso-fence-{name}-{key}" name="{key}" value="{html.escape(value)}"/>' for key, value in values)
+        resources += DEVICE_XML.format(name=name, agent=agent, pairs=pairs)
+        locations += LOCATIONS_XML.format(name=name, next=names[number % len(names)])
+    return f"<configuration><resources>{resources}</resources><constraints>{locations}</constraints><rsc_defaults>{DEFAULTS_XML}</rsc_defaults></configuration>"
 
 
 def fence_status_input(parameters: Parameters, member: str) -> str:

@@ -13,6 +13,11 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.failover import FENCING_SWITCHES
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, online_nodes
 
+NO_FENCING = (
+    "Fencing is off in this cluster. A split can leave it with two databases, and then with two masters. Configure fencing, then set"
+    " stonith-enabled to true, or fencing-enabled from Pacemaker 3.0.2 on"
+)
+
 
 @dataclasses.dataclass(frozen=True)
 class MasterCluster:
@@ -30,8 +35,8 @@ class MasterCluster:
 
 
 def plan_master(cluster: MasterCluster) -> dict[str, t.Any]:
-    """Whether the cluster `is_formed`, the `errors` against it, whether it `fences`, and the names of its `nodes`. A cluster that somebody else
-    has made may use other names than the inventory. On the members that are `given_up`, the resource should run, and does not.
+    """Whether the cluster `is_formed`, the `errors` against it, whether it `fences` and `has_master`, and the names of its `nodes`. A cluster
+    that somebody else has made may use other names than the inventory. On the members that are `given_up`, the resource should run, and does not.
     """
     answers = {name: cluster.hostvars[name].get("__sso_cluster", {}) for name in {*cluster.members, cluster.name}}
     nodes = {name: (answers[name].get("stdout_lines") or [name])[-1] for name in cluster.members}
@@ -44,6 +49,7 @@ def plan_master(cluster: MasterCluster) -> dict[str, t.Any]:
         "is_formed": is_formed,
         "errors": list(_errors(cluster, status, offline)) if is_formed else [],
         "fences": not any(f'{name}="false"' in status for name in FENCING_SWITCHES),
+        "has_master": 'id="sso-master-clone"' in status,
         "nodes": list(nodes.values()),
         "given_up": [name for name, node in nodes.items() if is_formed and _lacks_master_resource(status, node)],
     }

@@ -71,6 +71,7 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
     is_changing  whether this run changes the members, or completes such a change
     nodes        the id and the address of each member afterwards
     key_holders  the members whose key for Corosync counts
+    key          the member that is the `source` of that key, whether it `is_missing` there, and whether it `differs` on another member
     """
     hosts = read_hosts(inventory.results)
     running = find_running_cluster(hosts, leaving=set(hosts) - set(inventory.members))
@@ -91,7 +92,15 @@ def plan_members(inventory: Inventory) -> dict[str, t.Any]:
         errors = [f"a rebuild of the cluster is not complete: run rebuild_cluster.yml -e sso_lost_members={min(begun)}"]
     is_changing = bool(steps or inventory.lost or (running and any(NOT_SET_UP in each["text"] for each in running.obstacles("unfit"))))
     errors += loopback_errors(addresses, hosts)
-    return {"errors": errors, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders}
+    key = _plan_key({name: hosts.get(name, Host()).key_checksum for name in (*holders, *inventory.members)})
+    return {"errors": errors, "steps": [] if errors else steps, "is_changing": is_changing, "nodes": nodes, "key_holders": holders, "key": key}
+
+
+def _plan_key(checksums: t.Mapping[str, str]) -> Fields:
+    """The first key counts. So members that belong to this cluster come first, because a new member may have another key."""
+    is_missing = not any(checksums.values())
+    source = min(checksums, key=lambda name: not checksums[name], default="")
+    return {"source": source, "is_missing": is_missing, "differs": is_missing or len(set(checksums.values())) > 1}
 
 
 def _pause_errors(running: RunningCluster) -> list[str]:

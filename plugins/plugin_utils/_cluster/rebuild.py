@@ -15,7 +15,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.failover impo
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.addresses import is_same_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.fencing import fence_status_input
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import HostVars, fence_device, link_address
-from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals import IS_OFF, TIMED_OUT
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals import IS_OFF, NOT_FOUND, TIMED_OUT
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey import (
     REPLACE_RUNBOOK,
     Fields,
@@ -23,9 +23,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey impor
     find_running_cluster,
     read_hosts,
 )
-
-# The exit code of `timeout` for a missing program.
-NOT_FOUND = 127
 
 
 @dataclasses.dataclass(frozen=True)
@@ -59,6 +56,11 @@ def plan_rebuild(rebuild: Rebuild) -> dict[str, t.Any]:
     survivors = {name: host for name, host in hosts.items() if host.is_established or set(host.nodes) & set(rebuild.lost)}
     errors = errors or [*_survivor_errors(rebuild, survivors), *_living_member_errors(rebuild, survivors), *_data_errors(rebuild, hosts, survivors)]
     return {"errors": errors, "survivors": {name: host.database if rebuild.runs_database else {} for name, host in survivors.items()}}
+
+
+def describe_rebuild(rebuild: Rebuild, survivors: t.Sequence[str]) -> str:
+    data = f" with the data of {survivors[0]}" if survivors and rebuild.runs_database else ""
+    return f"give up {', '.join(rebuild.lost)}, and form a new cluster of {', '.join(rebuild.members)}{data}"
 
 
 def list_running_members(*, members: t.Sequence[str], hostvars: HostVars) -> list[str]:

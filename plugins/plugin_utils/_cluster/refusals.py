@@ -7,7 +7,7 @@
 """Why the role cluster refuses a cluster, in the order in which the role checks.
 
 The role also refuses fence parameters that could power off the wrong member (`fence_errors`), and a distribution without a cluster stack
-(_model/platforms.py). Its tasks refuse a fence agent that no package has, and a quorum device that does not vote.
+(_model/platforms.py). The action _cluster_packages refuses a fence agent that no package has.
 """
 
 import dataclasses
@@ -25,7 +25,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.survey impor
 OTHERS_RUN_IT = "or, if others run the database cluster, set sso_database_engine to external and sso_cluster_database_resource"
 SECRET_PARAMETER = re.compile("(?i)pass|secret|token|key|community")
 # Exit codes of a fence agent, and of `timeout`.
-IS_OFF, TIMED_OUT = 2, 124
+IS_OFF, TIMED_OUT, NOT_FOUND = 2, 124, 127
 MAX_TOKEN = 30000
 
 
@@ -130,7 +130,7 @@ def judge_fence_devices(*, hosts: t.Sequence[str], hostvars: HostVars) -> dict[s
     askers: dict[tuple[str, int, str], list[str]] = {}
     ignored = []
     for asker in sorted(hosts):
-        for result in hostvars[asker]["__sso_devices"]["results"]:
+        for result in hostvars[asker].get("__sso_devices", {}).get("answers", ()):  # in check mode, a clean host has no agent
             name = result["item"]
             agent, parameters = fence_device(hostvars[name])
             unknown = [key for key in re.findall(r"unknown option '([^=']+)=", result["stderr"]) if key in parameters]
@@ -167,6 +167,16 @@ def membership_errors(*, name: str, members: t.Sequence[str], status: str) -> li
         for other in sorted(set(members) - set(online_nodes(status)))
     ]
     return errors if 'with_quorum="true"' in status else [*errors, f"{name} sees no quorum: see corosync-quorumtool there"]
+
+
+def vote_errors(*, name: str, device: str, address: str, status: str) -> list[str]:
+    """`status` is the output of `corosync-qdevice-tool -s` on the member `name`."""
+    if re.search(r"State:\s+Connected", status):
+        return []
+    return [
+        f"{name} is not connected to the quorum device {device} ({address}, TCP port 5403): see corosync-qdevice-tool -sv there, and that the"
+        " entry point quorum_device of this role has run"
+    ]
 
 
 def fencing_errors(*, name: str, members: t.Sequence[str], output: str) -> list[str]:

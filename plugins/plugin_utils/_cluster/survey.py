@@ -26,6 +26,7 @@ class Host:
     author: str = "none"  # of corosync.conf: none, package, ours or other
     config: str = ""  # that file, if it is ours
     has_resources: bool = False  # in Pacemaker's file on the disk
+    key_checksum: str = ""  # of Corosync's key, if the host has one
     given_up: str = ""  # the lost members of a rebuild that is not complete, as in sso_lost_members
     clock: int = 0  # seconds ahead of the control node
     # From the running Corosync: the nodes that it knows, and those that it sees.
@@ -66,12 +67,6 @@ class Host:
 def read_hosts(results: t.Sequence[Fields]) -> dict[str, Host]:
     """Return a Host for each host that has answered, by its name. `results` are those of a loop of _cluster_info over hosts."""
     return {each["item"]: Host(**each["member"]) for each in results if "member" in each}
-
-
-def find_unasked(*, results: t.Sequence[Fields], inventory: t.Sequence[str]) -> list[str]:
-    """The hosts of the inventory that a member names as a node, and that were not asked."""
-    named = {name for host in read_hosts(results).values() for name in (*host.nodes, *host.pacemaker_nodes)}
-    return sorted(named.intersection(inventory) - {each["item"] for each in results})
 
 
 @dataclasses.dataclass(frozen=True)

@@ -2,13 +2,9 @@
 # Corosync, Pacemaker and fencing. The roles cluster_master and database_cluster add the resources, and refuse what cannot work for these.
 # Before this role, site.yml refuses groups that do not fit sso_topology (plugins/plugin_utils/_checks/environment.py).
 # The names below say what this role refuses, and plugins/plugin_utils/_cluster/refusals.py has the details.
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
 - name: Refuse a distribution, groups, settings, fence parameters and clocks that cannot work, and hosts of another cluster
-  ansible.builtin.import_tasks: preflight.yml
-  when: not _sso_is_planned | default(false)
+  ansible.builtin.include_tasks: preflight.yml
+  when: _sso_is_planned is not defined
 
 - name: Install Corosync, Pacemaker and the fence agents, and refuse an agent that no package has
   ansible.builtin.import_tasks: install.yml
@@ -16,14 +12,17 @@
 
 - name: Form the cluster
   # Check mode has installed nothing on a clean host, and has changed no member.
-  when: _sso_absent_programs | length == 0 and not (ansible_check_mode and _sso_member_plan.steps)
+  when:
+    - __sso_cluster_packages.is_installed
+    - not (ansible_check_mode and _sso_member_plan.steps)
   any_errors_fatal: true
   block:
     - name: Refuse a member whose fence device does not answer
       ansible.builtin.import_tasks: fence_devices.yml
 
     - name: Give the members the key with which they authenticate each other
-      ansible.builtin.import_tasks: authkey.yml
+      ansible.builtin.include_tasks: authkey.yml
+      when: _sso_member_plan.key.differs
 
     - name: Configure Corosync
       ansible.builtin.import_tasks: configure.yml
@@ -32,8 +31,5 @@
       ansible.builtin.include_tasks: quorum_certificate.yml
       when: _sso_has_quorum_device
 
-    - name: Run the cluster, and refuse it without all members, a quorum, or the vote of its quorum device
+    - name: Run the cluster, and refuse it without all members, a quorum, the vote of its quorum device, or fencing
       ansible.builtin.import_tasks: run.yml
-
-    - name: Let the cluster fence its members, and refuse it if it cannot
-      ansible.builtin.import_tasks: fencing.yml

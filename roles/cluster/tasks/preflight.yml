@@ -8,21 +8,10 @@
 - name: Ask the members for the state of their cluster
   ansible.builtin.import_tasks: members/survey.yml
 
-- name: Plan the changes of the members
-  ansible.builtin.set_fact:
-    _sso_member_plan: >-
-      {{ '_cluster.plan.plan_members' | holdfast.sso._decide(
-           members=_sso_members, hostvars=hostvars, results=_sso_survey, servers=groups['sso_servers'] | default([]),
-           lost=_sso_lost_members | default([])) }}
+- name: Refuse what cannot work, and plan the changes of the members
+  holdfast.sso._cluster_plan:
   run_once: true
-
-- name: Refuse what cannot work, and list every reason
-  holdfast.sso._refuse:
-    reasons: "{{ _sso_member_plan.errors + (_sso_cluster_errors if _sso_configures_members else []) }}"
-  vars:
-    # With --limit, site.yml may have only a former member here.
-    _sso_configures_members: "{{ _sso_also_asked is not defined or ansible_play_hosts | intersect(_sso_members) is truthy }}"
-  run_once: true
+  register: _sso_member_plan
 
 # The role database_cluster checks this too, but site.yml has changed the cluster by then.
 - name: Refuse addresses that cannot work for the database

@@ -4,9 +4,7 @@
   ansible.builtin.import_tasks: preflight.yml
 
 - name: Let the cluster choose among the members that have survived
-  vars:
-    _sso_survivors: "{{ '_cluster.rebuild.list_running_members' | holdfast.sso._decide(members=_sso_members, hostvars=hostvars) }}"
-  when: _sso_survivors is truthy and 'id="sso-master-clone"' not in __sso_cluster.stdout
+  when: _sso_master_cluster.first_nodes is truthy
   block:
     - name: Install the resource agent
       ansible.builtin.import_tasks: agent.yml
@@ -14,18 +12,17 @@
     - name: Let the cluster choose the master
       holdfast.sso.cluster_configuration:
         xml: "{{ lookup('ansible.builtin.template', 'master.xml.j2') }}"
-        nodes: "{{ _sso_survivors }}"
+        nodes: "{{ _sso_master_cluster.first_nodes }}"
         wait: "{{ sso_cluster_promotion_timeout }}"
       run_once: true
-      delegate_to: "{{ _sso_survivors[0] }}"
+      delegate_to: "{{ _sso_master_cluster.first_nodes[0] }}"
 
     - name: Wait until the master acts
-      holdfast.sso.server_info:
-        caller: "{{ hostvars[_sso_survivors[0]].sso_operator | default(sso_operator) }}"
+      holdfast.sso._cluster_master_info:
       run_once: true
-      delegate_to: "{{ _sso_survivors[0] }}"
+      delegate_to: "{{ _sso_master_cluster.first_nodes[0] }}"
       register: __sso_first_master
-      until: "'_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_first_master.environment | default(none))"
+      until: __sso_first_master.is_active
       retries: "{{ sso_cluster_promotion_timeout | int // 2 }}"
       delay: 1
       failed_when: false  # the survivor may first need its new settings. The role's main tasks report a missing master

@@ -1,8 +1,4 @@
 ---
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
 - name: Refuse a cluster that cannot manage the master
   ansible.builtin.import_tasks: preflight.yml
 

@@ -8,4 +8,8 @@
   ansible.builtin.file:
     path: "{{ item }}"
     state: absent
-  loop: "{{ _sso_check_units | map('regex_replace', '^', '/etc/systemd/system/') | list + [_sso_check_program, _sso_agent_directory ~ '/sso-master'] }}"
+  loop:
+    - /etc/systemd/system/sso-cluster-check.socket
+    - /etc/systemd/system/sso-cluster-check@.service
+    - "{{ _sso_check_program }}"
+    - "{{ _sso_agent_directory }}/sso-master"

@@ -27,19 +27,6 @@
   ignore_errors: true  # a later task reports why no member is the master
   when: not ansible_check_mode
 
-- name: Ask the members for the reason
-  holdfast.sso.server_info:
-    caller: "{{ sso_operator }}"
-  become: true
-  register: __sso_member
-  ignore_errors: true  # the next task names members that do not answer
-  when: __sso_looked is failed
-
 - name: Refuse to continue without a master
-  holdfast.sso._refuse:
-    heading: >-
-      the cluster has made none of its members the master within {{ sso_cluster_promotion_timeout | int }} s. See crm_mon --one-shot and
-      journalctl -u pacemaker. The reasons are what the members say
-    reasons: "{{ '_cluster.master.describe_members' | holdfast.sso._decide(hosts=ansible_play_hosts_all, hostvars=hostvars) }}"
-  run_once: true
+  ansible.builtin.include_tasks: no_master.yml
   when: __sso_looked is failed

@@ -1,5 +1,8 @@
 ---
 # Does the same as tasks/certificates.yml of the role database, but on each member. A member that is down reads the files when it starts.
+- name: Record that Pacemaker runs this PostgreSQL
+  holdfast.sso._database_member:
+
 - name: Check the present state
   ansible.builtin.import_tasks: gather_state.yml
 

@@ -1,18 +1,12 @@
 ---
 # These steps come late, because a monitor of the previous agent may still have run when the agent was replaced.
-- name: Install the command for the loss of one of two members
-  ansible.builtin.copy:
-    src: sso-database-pair
-    dest: "{{ _sso_database_tools }}/"
-    owner: root
-    group: root
-    mode: "0755"
-
-- name: Remove the programs that our tool has replaced
-  ansible.builtin.file:
-    path: "{{ _sso_database_tools }}/{{ item }}"
-    state: absent
-  loop: [sso-database-rejoin, sso-database-settings]
+- name: Install the command for the loss of one of two members, and remove the programs that our tool has replaced
+  holdfast.sso._cluster_files:
+    files:
+      - path: "{{ _sso_database_tools }}/sso-database-pair"
+        content: "{{ lookup('ansible.builtin.file', 'sso-database-pair', rstrip=false) }}"
+        mode: "0755"
+    absent: ["{{ _sso_database_tools }}/sso-database-rejoin", "{{ _sso_database_tools }}/sso-database-settings"]
 
 # It would count after each reboot, and move the primary. But a primary without any score would be demoted.
 - name: Remove the score from the cluster's configuration, as soon as the agent has set one in memory

@@ -57,6 +57,6 @@
   when: inventory_hostname == _sso_data.origin
 
 - name: Record that PostgreSQL does not run
-  ansible.builtin.set_fact:
-    _sso_database_runs: false
+  holdfast.sso._database_member:
+    runs: false
   when: not ansible_check_mode

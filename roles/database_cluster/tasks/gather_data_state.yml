@@ -20,11 +20,13 @@
          UNION ALL SELECT 'streams' FROM pg_stat_wal_receiver WHERE status = 'streaming'" 2>/dev/null || exit 0
       # If this file exists, PostgreSQL was started with higher values than configured.
       [ ! -e {{ _sso_database_configuration }}/conf.d/sso-database-needed.conf ] || printf 'restart\nlowered\n'
-  register: __sso_copy
+  register:
+    __sso_copy: _task.result
+    _sso_database_runs: "'runs' in _task.result.stdout_lines | default([])"
   check_mode: false
   changed_when: false
 
-- name: Record whether PostgreSQL runs, and decide whose data counts
-  ansible.builtin.set_fact:
-    _sso_database_runs: "{{ 'runs' in __sso_copy.stdout_lines }}"
-    _sso_data: "{{ '_database.members.plan_data' | holdfast.sso._decide(members=_sso_database_members, hostvars=hostvars) }}"
+- name: Decide whose data counts
+  holdfast.sso._database_cluster_plan:
+    scope: data
+  register: _sso_data

@@ -1,9 +1,4 @@
 ---
-- name: Record that Pacemaker runs this PostgreSQL
-  ansible.builtin.set_fact:
-    _sso_database_is_member: true
-    _sso_database_runs: true  # forget what an earlier playbook of this run has found
-
 - name: Check whether Pacemaker runs the database, and whether this member is new, banned, on standby, or its restart was interrupted
   ansible.builtin.command:
     argv: [/usr/sbin/cibadmin, --query, --xpath, "{{ _sso_paths | join('|') }}"]

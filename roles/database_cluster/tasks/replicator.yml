@@ -5,8 +5,7 @@
     stdin: "{{ lookup('ansible.builtin.template', 'replicator.sql.j2') }}"
   environment:
     PGOPTIONS: "-c synchronous_commit={{ _sso_database_commit | default('on') }} {{ _sso_warning_options }}"
-  # a write waits for the standbys
-  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=120) }}"
+  timeout: "{{ [120, _sso_host.task_seconds] | max }}"  # a write waits for the standbys
   register: __sso_replicator
   failed_when: __sso_replicator is failed or _sso_cancelled_wait in __sso_replicator.stderr
   check_mode: false

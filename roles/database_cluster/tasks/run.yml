@@ -34,15 +34,8 @@
       ansible.builtin.include_tasks: gather_data_state.yml
 
     - name: Restart the primary without moving it, if its settings become lower than those of the standbys
+      ansible.builtin.include_tasks: restart_lowered.yml
       when: _sso_data.lowered != ''
-      block:
-        - name: Restart the primary
-          ansible.builtin.include_tasks: restart_here.yml
-          vars:
-            _sso_restarting: "{{ _sso_data.lowered }}"
-
-        - name: Check which members run with old settings now
-          ansible.builtin.include_tasks: gather_data_state.yml
 
     - name: Make Pacemaker retry what it has given up here
       ansible.builtin.command:

@@ -1,6 +1,6 @@
 ---
 - name: Keep the rights of the login for replication up to date
-  ansible.builtin.include_tasks: replicator.yml
+  ansible.builtin.import_tasks: replicator.yml
 
 - name: Make the SSO database as on a single host
   ansible.builtin.include_role:

@@ -9,7 +9,7 @@ _sso_database_agent: /usr/lib/ocf/resource.d/holdfast/sso-database
 _sso_database_tools: /usr/local/lib/holdfast
 _sso_database_tool: "{{ _sso_database_tools }}/sso-database-tool"
 _sso_database_data: "{{ _sso_cluster.data_directory }}"
-_sso_member_addresses: "{{ dict(_sso_database_members | zip(_sso_database_members | map('extract', hostvars, '_sso_member_address'))) }}"
+_sso_member_addresses: "{{ dict(_sso_database_members | zip(_sso_database_members | map('extract', hostvars, ['__sso_database_member', 'address']))) }}"
 # How a member logs in to another: for replication, for a rewind, and to find the primary.
 _sso_database_login: >-
   user={{ _sso_database_replicator }} sslmode=verify-full sslrootcert={{ _sso_database_tls }}/ca.pem

@@ -1,19 +1,15 @@
 ---
 # Runs on all servers. The last member's copy of the database may have been behind, so it counts as a restored one.
 - name: Wait until a member of the new cluster acts as the master
-  holdfast.sso.server_info:
-    caller: "{{ hostvars[groups['sso_cluster'][0]].sso_operator | default(sso_operator) }}"
+  holdfast.sso._cluster_master_info:
   delegate_to: "{{ groups['sso_cluster'][0] }}"
   run_once: true
-  register: __sso_mastered
-  until: "'_checks.failover.master_is_active' | holdfast.sso._decide(environment=__sso_mastered.environment | default(none))"
+  register:
+    __sso_mastered: _task.result
+    _sso_restored_master: _task.result.master | default('')
+  until: __sso_mastered.is_active
   retries: 90
   delay: 1
-
-- name: Record the master
-  ansible.builtin.set_fact:
-    _sso_restored_master: "{{ __sso_mastered.environment.master }}"
-  run_once: true
 
 - name: Repair the database
   ansible.builtin.import_tasks: restore/repair.yml

@@ -17,9 +17,6 @@
 
     - name: Let the cluster fence the new member
       holdfast.sso._cluster_fencing:
-        xml_variable: _sso_fencing_xml
-        nodes: "{{ _sso_members }}"
-        wait: 120
 
     - name: Give the new member the configuration of the running cluster
       ansible.builtin.copy:

@@ -3,19 +3,11 @@
 - name: Ask the members for the state of their cluster
   ansible.builtin.import_tasks: members/survey.yml
 
-- name: Decide whether the old cluster may be given up
-  ansible.builtin.set_fact:
-    _sso_rebuild: >-
-      {{ '_cluster.rebuild.plan_rebuild' | holdfast.sso._decide(
-           lost=_sso_lost_members, members=_sso_members, servers=groups['sso_servers'], hostvars=hostvars, results=_sso_survey,
-           runs_database=sso_topology == 'database_cluster') }}
-  run_once: true
-
 - name: Refuse to give up the old cluster, and list every reason
-  holdfast.sso._refuse:
-    heading: the rebuild was refused
-    reasons: "{{ _sso_rebuild.errors + _sso_cluster_errors }}"
+  holdfast.sso._cluster_plan:
+    scope: rebuild
   run_once: true
+  register: _sso_rebuild
 
 - name: Refuse addresses that cannot work for the database
   ansible.builtin.include_role:
@@ -27,9 +19,7 @@
 
 - name: Show the changes of the members
   holdfast.sso._report:
-    msg: >-
-      give up {{ _sso_lost_members | join(', ') }}, and form a new cluster of {{ _sso_members | join(', ') }}
-      {{- ' with the data of ' ~ _sso_rebuild.survivors | first if _sso_rebuild.survivors and sso_topology == 'database_cluster' else '' }}
+    msg: "{{ _sso_rebuild.text }}"
   changed_when: ansible_check_mode and _sso_rebuild.survivors is truthy
   run_once: true
 
@@ -39,11 +29,13 @@
 
 - name: Refuse a member whose fence device does not answer
   ansible.builtin.import_tasks: fence_devices.yml
-  when: _sso_absent_programs | length == 0
+  when: __sso_cluster_packages.is_installed
 
 - name: Refuse while the lost members could fence a survivor
   ansible.builtin.import_tasks: members/old_fencing.yml
-  when: _sso_absent_programs | length == 0 and not sso_server_is_gone | default(false) | bool
+  when:
+    - __sso_cluster_packages.is_installed
+    - not sso_server_is_gone | default(false) | bool
 
 - name: Give up the old cluster
   when: inventory_hostname in _sso_rebuild.survivors and not ansible_check_mode

@@ -35,7 +35,7 @@
         done
         echo "Pacemaker still lists $name: see crm_node --list, then run this again" >&2
         exit 1
-      timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars, at_least=180) }}"
+      timeout: "{{ _sso_member_step.task_seconds }}"
       changed_when: true
 
     - name: Make PostgreSQL forget the member

@@ -19,6 +19,8 @@
   delegate_to: "{{ item }}"
   loop: "{{ _sso_member_step.others }}"
   register: __sso_reloaded
-  until: __sso_reloaded.member.is_quorate and (_sso_member_step.member in __sso_reloaded.member.loaded) == (_sso_member_step.action == 'add')
+  until:
+    - __sso_reloaded.member.is_quorate
+    - (_sso_member_step.member in __sso_reloaded.member.loaded) == (_sso_member_step.action == 'add')
   retries: 15
   delay: 1

@@ -9,19 +9,13 @@
   when: inventory_hostname in _sso_rebuild.survivors
 
 - name: Ask the fence devices with the passwords that the lost members know
-  ansible.builtin.command:
-    argv: [timeout, "60", "/usr/sbin/{{ item.agent }}"]
-    stdin: "{{ item.input }}"
-  loop: >-
-    {{ '_cluster.rebuild.list_old_fence_requests' | holdfast.sso._decide(lost=_sso_lost_members, members=_sso_members, hostvars=hostvars)
-       | selectattr('asker', 'eq', inventory_hostname) }}
+  holdfast.sso._fence_status:
+    passwords: old
   register: __sso_old_devices
   check_mode: false
-  changed_when: false
-  failed_when: false  # the device should refuse
   no_log: true
 
 - name: Refuse a fence device that accepts them
   holdfast.sso._refuse:
     heading: the rebuild was refused, and the old cluster is unchanged
-    reasons: "{{ '_cluster.rebuild.old_fence_errors' | holdfast.sso._decide(lost=_sso_lost_members, results=__sso_old_devices.results | default([])) }}"
+    reasons: "{{ __sso_old_devices.errors }}"

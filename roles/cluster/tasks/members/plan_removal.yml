@@ -5,8 +5,8 @@
     _sso_also_asked: ["{{ sso_removed_server }}"]
 
 - name: Plan how the server leaves the cluster
-  ansible.builtin.set_fact:
-    _sso_leaving: >-
-      {{ '_cluster.plan.plan_removal' | holdfast.sso._decide(
-           name=sso_removed_server, members=_sso_members, results=_sso_survey, is_gone=sso_server_is_gone | default(false) | bool) }}
+  holdfast.sso._cluster_plan:
+    scope: removal
   run_once: true
+  register:
+    _sso_leaving: _task.result.plan

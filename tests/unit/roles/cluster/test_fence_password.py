@@ -21,7 +21,7 @@ PASSWORD = "canary-of-the-fence-device"
 def test_failed_configuration_shows_its_cause_and_no_password(tmp_path: pathlib.Path) -> None:
     (tmp_path / "cibadmin").write_text("#!/bin/sh\nexit 102\n")
     (tmp_path / "cibadmin").chmod(0o755)
-    variables = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "__sso_formed": {}}
+    variables = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
     device = {"sso_fence_agent": "fence_redfish", "sso_fence_parameters": {"password": PASSWORD}}
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_cluster": {"hosts": {"c1": {}, "c2": {}}, "vars": variables | device}}))
     task = {"include_role": {"name": "holdfast.sso.cluster", "tasks_from": "fencing"}}

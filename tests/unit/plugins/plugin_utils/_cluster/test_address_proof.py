@@ -11,6 +11,7 @@ import typing as t
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pacemaker.corosync import with_nodes
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.addresses import cluster_errors, database_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.members import link_address
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.plan import Inventory, plan_members
 
 Fields = dict[str, t.Any]
@@ -108,3 +109,11 @@ def test_new_address_for_replication_needs_a_proof(address: str, results: list[F
     hostvars = {each["item"]: {"__sso_addresses": each} for each in results}
     errors = database_errors(addresses=NAMES | {"a": address}, hostvars=hostvars, floating="", interface="")
     assert [reason and reason in each for each in errors] == ([True] if reason else [])
+
+
+@pytest.mark.parametrize(
+    ("variables", "address"),
+    [({"ansible_host": "192.0.2.9", "sso_cluster_link_address": "fd77::9"}, "fd77::9"), ({"ansible_host": "192.0.2.9"}, "192.0.2.9"), ({}, "q")],
+)
+def test_address_for_the_members_need_not_be_the_one_for_ansible(variables: Fields, address: str) -> None:
+    assert link_address(name="q", hostvars={"q": variables}) == address

@@ -14,6 +14,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster.refusals imp
     fencing_errors,
     membership_errors,
     preflight_errors,
+    vote_errors,
 )
 
 Fields = dict[str, t.Any]
@@ -81,3 +82,9 @@ def test_started_cluster_needs_all_members_and_a_quorum() -> None:
 )
 def test_member_must_have_a_running_device_for_each_other_one(output: str, reason: str | None) -> None:
     assert [reason and reason in each for each in fencing_errors(name="c1", members=["c1", "c2"], output=output)] == ([True] if reason else [])
+
+
+@pytest.mark.parametrize(("status", "is_refused"), [("State:\t\tConnected", False), ("State:\t\tConnect failed", True), ("", True)])
+def test_member_must_be_connected_to_the_quorum_device(status: str, is_refused: bool) -> None:
+    errors = vote_errors(name="c1", device="q1", address="192.0.2.9", status=status)
+    assert [each.partition(":")[0] for each in errors] == (["c1 is not connected to the quorum device q1 (192.0.2.9, TCP port 5403)"] if is_refused else [])

@@ -20,7 +20,7 @@ def judge(code: int) -> dict[str, list[str]]:
     """After c1 has asked the fence device of c2."""
     results = [{"item": "c2", "rc": code, "stdout": "", "stderr": WARNING + "ERROR: Unable to connect"}]
     hosts: dict[str, t.Any] = {
-        "c1": {"__sso_devices": {"results": results}},
+        "c1": {"__sso_devices": {"answers": results}},
         "c2": {"sso_fence_agent": "fence_redfish", "sso_fence_parameters": {"ip": "192.0.2.9", "pasword": CANARY}},
     }
     return judge_fence_devices(hosts=["c1"], hostvars=hosts)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pathlib
 import typing as t
+import xml.etree.ElementTree as ET
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._cluster import fencing
@@ -118,3 +119,11 @@ def test_fence_device_that_omits_its_member_is_refused() -> None:
     """Pacemaker would never use it for this member."""
     [error] = fencing.fence_errors({"c1": ("fence_apc", {**SWITCH, "pcmk_host_list": "c2, c3"})})
     assert error.startswith("the fence device of c1 is for c2, c3: name c1 in its pcmk_host_list")
+
+
+def test_each_device_runs_on_the_next_member_and_keeps_its_password() -> None:
+    password = """<&"'{name}"""
+    xml = ET.fromstring(fencing.fencing_xml({name: ("fence_redfish", {"password": password}) for name in ("a", "b", "c")}))
+    assert [each.get("value") for each in xml.iterfind(".//nvpair[@name='password']")] == [password] * 3
+    places = {(each.get("rsc"), each.get("score")): each.get("node") for each in xml.iter("rsc_location")}
+    assert [(places[f"sso-fence-{name}", "-INFINITY"], places[f"sso-fence-{name}", "100"]) for name in "abc"] == [("a", "b"), ("b", "c"), ("c", "a")]

@@ -166,6 +166,19 @@ def test_members_keep_their_ids_and_their_key() -> None:
     assert plan["key_holders"] == ["b", "c", "a"]
 
 
+@pytest.mark.parametrize(
+    ("hosts", "key"),
+    [
+        ({}, {"source": "a", "is_missing": True, "differs": True}),
+        ({"b": {"key_checksum": "made"}}, {"source": "b", "is_missing": False, "differs": True}),
+        (cluster("abc", key_checksum="ours"), {"source": "a", "is_missing": False, "differs": False}),
+        (cluster("bc", key_checksum="ours") | {"a": {"key_checksum": "foreign"}}, {"source": "b", "is_missing": False, "differs": True}),
+    ],
+)
+def test_key_is_made_once_and_never_taken_from_a_newcomer(hosts: Hosts, key: Fields) -> None:
+    assert site("abc", hosts, enrolled="")["key"] == key
+
+
 def subsets(names: str) -> list[str]:
     return ["".join(each) for size in range(1, len(names) + 1) for each in itertools.combinations(names, size)]
 
