@@ -13,8 +13,6 @@ tags:
   - infrastructure
   - linux
   - database
-dependencies:
-  community.crypto: ">=3.0.0"
 # Ansible's tools demand an address. The project has no public one, so this is a reserved example domain.
 repository: https://example.org/holdfast.sso
 # A build takes untracked files too, such as your inventory. So install and build from git: see CONTRIBUTING.md.

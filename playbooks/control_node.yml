@@ -17,6 +17,8 @@
   vars_files: vars/connection.yml
   tasks:
     - name: Refuse a control node without the environment's files
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.pki
         tasks_from: control_node
+        public: false
+        rolespec_validate: false  # its first task checks the variables

@@ -14,10 +14,6 @@
   gather_facts: false
   vars_files: vars/connection.yml
   tasks:
-    - name: Check whether the database's host allows pipelining
-      holdfast.sso.server_info:
-      failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
-
     - name: Renew the certificate of the SSO database
       ansible.builtin.include_role:
         name: "holdfast.sso.{{ 'database_cluster' if sso_topology | default('standby_promotion') == 'database_cluster' else 'database' }}"
@@ -31,10 +27,6 @@
   gather_facts: false
   vars_files: vars/connection.yml
   tasks:
-    - name: Check whether the server allows pipelining
-      holdfast.sso.server_info:
-      failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
-
     - name: Renew the certificate of this server
       ansible.builtin.include_role:
         name: holdfast.sso.server
@@ -47,11 +39,11 @@
   gather_facts: false
   vars_files: vars/connection.yml
   tasks:
-    - name: Check whether this host answers, and whether it allows pipelining
+    - name: Check whether this host answers
       holdfast.sso.server_info:
         may_be_down: true  # the servers work without Prometheus
       register: __sso_watching
-      failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
+      failed_when: false  # the host may have no ssod
       vars:
         _sso_host_is: optional
 

@@ -30,9 +30,10 @@
   gather_facts: false
   tasks:
     - name: Delete the old CA
-      ansible.builtin.include_role:
-        name: holdfast.sso.server
-        tasks_from: ca/end
+      ansible.builtin.import_role:
+        name: holdfast.sso.pki
+        tasks_from: rollover_end
+        public: false
 
 - name: Show what you must know
   ansible.builtin.import_playbook: guard/last_lines.yml

@@ -27,16 +27,12 @@
   any_errors_fatal: true
   vars_files: vars/connection.yml
   tasks:
-    - name: Check whether the database's host allows pipelining
-      holdfast.sso.server_info:
-      failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
-
     - name: Apply the step to the SSO database
       ansible.builtin.include_role:
         name: "holdfast.sso.{{ 'database_cluster' if sso_topology | default('standby_promotion') == 'database_cluster' else 'database' }}"
         tasks_from: certificates
       when:
-        - groups['sso_servers'] | map('extract', hostvars, '_sso_ca_applies') | select('defined') | first | default(false)
+        - &applies groups['sso_servers'] | map('extract', hostvars, '_sso_ca_applies') | select('defined') | first | default(false)
         - sso_database_engine | default('postgresql') == 'postgresql'
 
 - name: Apply the step to every server
@@ -60,11 +56,11 @@
   gather_facts: false
   vars_files: vars/connection.yml
   tasks:
-    - name: Check whether this host answers, and whether it allows pipelining
+    - name: Check whether this host answers
       holdfast.sso.server_info:
         may_be_down: true  # the servers work without Prometheus
       register: __sso_watching
-      failed_when: false  # this only finds out how to connect to the host, which may have no running ssod
+      failed_when: false  # the host may have no ssod
       vars:
         _sso_host_is: optional
 
@@ -74,7 +70,7 @@
         tasks_from: certificates
       when:
         - __sso_watching.reachable | default(true)
-        - groups['sso_servers'] | map('extract', hostvars, '_sso_ca_applies') | select('defined') | first | default(false)
+        - *applies
 
 - name: Apply the step to the clients
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_clients') }}:!sso_servers"
@@ -87,4 +83,4 @@
       ansible.builtin.include_role:
         name: holdfast.sso.client
         tasks_from: renew
-      when: groups['sso_servers'] | map('extract', hostvars, '_sso_ca_applies') | select('defined') | first | default(false)
+      when: *applies

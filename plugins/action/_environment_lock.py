@@ -4,7 +4,7 @@
 
 """Takes the environment's lock, for playbooks that change the environment and need none of its files.
 
-Takes the environment's lock on the control node, as control_node does. The lock ends with this run of Ansible. The task fails and names the
+Takes the environment's lock on the control node, as _control_node does. The lock ends with this run of Ansible. The task fails and names the
 other run if that has the lock. In check mode, it does nothing.
 
 Options:

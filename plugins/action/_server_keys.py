@@ -4,7 +4,7 @@
 
 """Decides which servers need a new list of the keys that ssod uses, and refuses a key that ssod shares with another service.
 
-It returns the `content` of the list, the servers where it is `outdated`, and those that were `missed`.
+It returns the `content` of the list, the servers that must get it in `writes`, and those that must lose it in `removes`.
 
 Options:
   servers   The results of the task that has read the files of the servers.
@@ -25,13 +25,21 @@ class ActionModule(DecidingAction):
     def execute(self, options: Result) -> Result:
         roster = options["roster"][-1].get("servers") if options["roster"] else None
         # A list stays while a certificate is being replaced, because ssod shows the old one until it is reloaded.
-        has_issued = any(self.variables["hostvars"][name].get("__sso_signed", {}).get("changed") for name in self.variables["ansible_play_hosts"])
-        found = FoundKeys(
-            servers={each["item"]: each.get("stdout", "") for each in options["servers"]},
-            services={each["item"]: each.get("stdout", "") for each in options["services"]},
-            needs_list=self.variable("sso_certificate_source") == "files" or has_issued,
-            enrolled=[each["name"] for each in roster] if roster else None,
+        hostvars = self.variables["hostvars"]
+        has_issued = any(hostvars[name].get("_sso_certificate", {}).get("is_issued") for name in self.variables["ansible_play_hosts"])
+        plan = plan_server_keys(
+            FoundKeys(
+                servers={each["item"]: each.get("stdout", "") for each in options["servers"]},
+                services={each["item"]: each.get("stdout", "") for each in options["services"]},
+                needs_list=self.variable("sso_certificate_source") == "files" or has_issued,
+                enrolled=[each["name"] for each in roster] if roster else None,
+            )
         )
-        plan = plan_server_keys(found)
-        # Check mode has not installed the new certificates.
-        return refusal(plan["errors"]) if plan["errors"] and not self._task.check_mode else plan
+        if plan["errors"] and not self._task.check_mode:  # check mode has not installed the new certificates
+            return refusal(plan["errors"])
+        if plan["outdated"] and plan["missed"] and not self._task.check_mode:
+            self._display.warning(
+                f"{', '.join(plan['missed'])} did not get the list of keys, and would refuse a server with a new key: run renew_certificates.yml"
+                " when it is back"
+            )
+        return {"content": plan["content"], "writes": [], "removes": [], "writes" if plan["content"] else "removes": plan["outdated"]}

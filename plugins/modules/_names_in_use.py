@@ -26,10 +26,6 @@ options:
     description: Whether this host has the certificate. Then every name that leads to this host counts too, because any program may use it.
     type: bool
     default: false
-  may_be_down:
-    description: Whether a host that does not answer is a normal result. The task then returns only C(reachable=false) and a message.
-    type: bool
-    default: false
 extends_documentation_fragment:
   - holdfast.sso._ssod.info_attributes
 """
@@ -58,7 +54,6 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod.addresses impor
 SPEC = {
     "names": {"type": "list", "elements": "str", "required": True},
     "owns_certificate": {"type": "bool", "default": False},
-    "may_be_down": {"type": "bool", "default": False},
 }
 
 

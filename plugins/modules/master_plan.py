@@ -81,7 +81,7 @@ options:
     default: ""
     version_added: 0.5.0
   control_node:
-    description: The result of M(holdfast.sso.control_node) in the first play of this run.
+    description: The result of the action C(_control_node) in the first play of this run.
     type: dict
     default: {}
     version_added: 0.5.0

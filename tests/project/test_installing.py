@@ -13,7 +13,6 @@ import tarfile
 from pathlib import Path
 
 import pytest
-import yaml
 
 PROJECT = Path(__file__).parents[2]
 INSTALLED = ".ansible/collections/ansible_collections/holdfast/sso"
@@ -85,20 +84,12 @@ def test_two_scripts_complete_one_virtual_environment_that_an_interrupted_run_ha
     assert printed.count("install the Python packages") == 1
 
 
-def test_pages_name_every_collection_that_is_needed() -> None:
-    readme, requirements = ((PROJECT / page).read_text() for page in ("README.md", "docs/operations/requirements.md"))
-    needed = yaml.safe_load((PROJECT / "galaxy.yml").read_text())["dependencies"]
-    assert [name for name, version in needed.items() if f"`{name}`" not in readme or f"`{name}` {version.removeprefix('>=')}" not in requirements] == []
-
-
 @pytest.mark.slow
-def test_package_ansible_has_every_module_that_the_roles_would_get_from_galaxy(clone: Path, tmp_path: Path) -> None:
-    """The Python of the tests has this package, so the page's first two commands are left out."""
+def test_collection_installs_without_galaxy_and_needs_no_other(clone: Path, tmp_path: Path) -> None:
     (command,) = re.findall(r"^ansible-galaxy .*--offline.*", (clone / "docs/operations/control-node.md").read_text(), re.MULTILINE)
     run(clone, tmp_path, "sh", "-ec", command)
     assert installed_files(tmp_path) == expected_files(clone)
-    used = set(run(clone, tmp_path, "git", "grep", "-ohE", r"community\.\w+\.\w+", "roles", "playbooks", "plugins").split())
-    assert set(json.loads(run(tmp_path, tmp_path, "ansible-doc", "--json", *used))) == used
+    assert "community." not in "".join(path.read_text() for path in clone.glob("roles/*/tasks/**/*.yml"))
 
 
 @pytest.mark.slow

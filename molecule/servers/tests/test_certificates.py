@@ -56,4 +56,19 @@ def test_site_replaces_short_certificates_by_ones_that_last_as_long_as_the_ca(en
 
 
 def test_certificates_that_are_valid_for_long_are_not_renewed(env: Environment) -> None:
-    assert env.run_playbook("renew_certificates").changed == 0
+    run = env.run_playbook("renew_certificates")
+    assert run.changed == 0
+    assert run.output.count("TASK [holdfast.sso.pki :") <= 6, "two each for the control node, for PostgreSQL and for the servers"
+
+
+def test_next_run_repairs_files_that_were_altered_by_hand(env: Environment) -> None:
+    listing = "stat --format '%a %U %G %n' /etc/ssod/tls/*; sha256sum /etc/ssod/tls/*"
+    before = env.ssh("m2", listing)
+    env.ssh("m2", "chmod 644 /etc/ssod/tls/server.key; echo altered >>/etc/ssod/tls/ca.pem")
+    env.run_playbook("site")
+    assert env.ssh("m2", listing) == before
+
+
+def test_no_certificate_names_the_ssh_alias_of_an_administrator(env: Environment) -> None:
+    for path in ("/etc/ssod/tls/server.pem", "/etc/postgresql/tls/server.pem"):
+        assert "via-bastion" not in env.ssh("m1", f"openssl x509 -noout -ext subjectAltName -in {path}")

@@ -90,8 +90,8 @@ class HostAction(FirstContactAction):
         value = self._templar.template(self.variables.get(name))
         return default if value is None else value
 
-    def is_true(self, name: str) -> bool:
-        return bool(boolean(self.variable(name, False), strict=False))
+    def is_true(self, name: str, *, default: bool = False) -> bool:
+        return bool(boolean(self.variable(name, default), strict=False))
 
     def read_hosts(self, names: t.Iterable[str]) -> list[Host]:
         """What the survey has found on these hosts."""

@@ -17,7 +17,7 @@ import typing as t
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.new_environment import RESTORE, Survey, new_environment_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.releases import old_release_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.advice import list_attached
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.inventory import inventory_group_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.inventory import describe_several_inventories, inventory_group_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import (
     STANDBY_TOPOLOGY,
     Groups,
@@ -99,9 +99,11 @@ class EnvironmentPreflight:
 
 
 def environment_errors(env: EnvironmentPreflight) -> list[str]:
-    """Every reason not to start. If groups are incomplete, only that is returned, because the other reasons may follow from it."""
+    """Every reason not to start. Incomplete groups or mixed environments are returned alone, because other reasons follow from them."""
     errors = inventory_group_errors(env.groups, env.sources or ())
     if errors or env.looks is None:
+        return errors
+    if not env.restores_database and (errors := _mixed_environment_errors(env)):
         return errors
     states = {**{each["item"]: each for each in env.others if each["item"] in env.hosts("sso_servers")}, **env.server_infos}
     errors = [*old_release_errors(states, lost=env.lost, is_restoring=env.restores_database), *_topology_errors(env)]
@@ -158,19 +160,30 @@ def _standby_topology_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
         yield f"group sso_master has {len(masters)} hosts: name exactly one, the master of a new environment (the only host of sso_servers need not be named)"
 
 
-def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
+def _mixed_environment_errors(env: EnvironmentPreflight) -> list[str]:
     members: dict[str, list[str]] = {}
     for name, environment in sorted(env.server_environments.items()):
         members.setdefault(str(environment.get("id")), []).append(name)
-    if len(members) > 1:
-        yield (
-            f"these servers belong to different environments: {'; '.join(', '.join(names) for names in members.values())}. Name the servers of "
-            "one environment in this inventory; to move a server, remove it from its environment first (remove_server.yml)"
-        )
-        return
+    if len(members) < 2:
+        return []
+    return [
+        f"these servers belong to different environments: {'; '.join(', '.join(names) for names in members.values())}. Their ids are"
+        f" {' and '.join(members)}. Name the servers of one environment in this inventory; to move a server, remove it from its environment"
+        " first (remove_server.yml)",
+        *describe_several_inventories(env.sources or ()),
+    ]
+
+
+def _environment_membership_errors(env: EnvironmentPreflight) -> t.Iterator[str]:
     server_names = {name: info["server"]["name"] for name, info in env.server_infos.items() if name in env.server_environments}
     renamed = {server: name for name, server in server_names.items() if server != name and server in env.enrolled}
     for server, name in sorted(renamed.items()):
+        if server_names.get(server) == server:
+            yield (
+                f"{name} is a copy of the machine {server}, or both names lead to one machine: correct ansible_host, or remove Holdfast from"
+                f" the copy (docs/operations/removal.md), and add it with add_server.yml -e sso_new_server={name}"
+            )
+            continue
         yield (
             f"the server on host {name} is {server}: call it that in the inventory, where ansible_host has its address; to give it another name, "
             "remove it and add it (docs/operations/servers.md)"

@@ -17,7 +17,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.kept_passphra
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.old_folder import FolderBackup
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.passphrase_check import find_flaw, make_tester
 
-# The options of the actions control_node and master_plan that `read_backup_settings` reads, beside backup_dir and passphrase_file.
+# The options of the action master_plan that `read_backup_settings` reads, beside backup_dir and passphrase_file.
 PROTECTION_SPEC: dict[str, t.Any] = {
     "may_replace_passphrase": {"type": "bool", "default": False},
     "recipients": {"type": "list", "elements": "str", "default": []},

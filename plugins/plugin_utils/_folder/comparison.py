@@ -38,7 +38,7 @@ class Comparison:
 
 
 def compare_with_hosts(playbook: str, options: t.Mapping[str, t.Any], files: ControlNodeFiles, found: HostFiles) -> Comparison:
-    """`options` are those of the action control_node."""
+    """`options` are those of admission.py."""
     folder_ca, hosts = _read_cas(options, files, found)
     backup, history, text = _read_backups(options, files, found)
     return Comparison(judge_folder(playbook, ca=folder_ca, hosts=hosts, backup=backup, history=history), hosts, text)

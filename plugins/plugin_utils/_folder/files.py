@@ -103,6 +103,10 @@ class ControlNodeFiles:
         """Write a file that only its owner may read. It is never encrypted."""
         _write_atomically(path, content, 0o600)
 
+    def copy(self, source: str, path: str) -> None:
+        """Write a file with the content and the mode of another one. An encrypted file stays encrypted."""
+        _write_atomically(path, _read_file(source), os.stat(source).st_mode & 0o777)
+
     def write_with_umask(self, path: str, content: bytes) -> None:
         """Write a file whose readers the user's umask decides."""
         umask = os.umask(0o077)

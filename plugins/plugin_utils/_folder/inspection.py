@@ -20,7 +20,7 @@ lazy from cryptography import x509
 
 
 def inspect_control_node(options: dict[str, t.Any], files: ControlNodeFiles) -> ownership.ControlNodePki:
-    """`options` are those of the action control_node."""
+    """`options` are those of admission.py."""
     directory, passphrase = options["pki_dir"], options["passphrase_file"]
     required = [f"{directory}/{name}.{kind}" for name in options["authorities"] for kind in ("pem", "key")]
     known = read_known_cas(files, directory).union(options["known"])

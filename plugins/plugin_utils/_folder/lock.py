@@ -31,6 +31,14 @@ LOCK_FILE = ".lock"
 JOB_VARIABLES = ("JOB_ID", "GITHUB_RUN_ID", "CI_JOB_ID", "BUILD_TAG")
 
 
+@contextlib.contextmanager
+def one_worker_at_a_time(name: str) -> t.Iterator[None]:
+    """Wait for the other workers of this run that use the same name. Without run_once, the workers of all hosts run a task at once."""
+    with open(os.path.join(C.DEFAULT_LOCAL_TMP, f"holdfast-{name}.lock"), "w", encoding="utf-8") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        yield
+
+
 def lock_environment(control_dir: str, pki_dir: str) -> dict[str, t.Any]:
     """Take the lock until this run of Ansible ends, unless the run has it already. Returns members for the result of the action."""
     # Environments with the same name have the same default folder, but each has its own CA.
@@ -45,7 +53,8 @@ def lock_environment(control_dir: str, pki_dir: str) -> dict[str, t.Any]:
     # Ansible makes this directory for each run. Process ids and host names repeat in containers.
     run_id = os.path.basename(C.DEFAULT_LOCAL_TMP)
     try:
-        holder = _take(path, run_id, _describe_run(runner.name if runner else ""))
+        with one_worker_at_a_time("lock"):
+            holder = _take(path, run_id, _describe_run(runner.name if runner else ""))
     except OSError as error:
         return {"warnings": [f"other runs are not locked out, because {path} cannot be locked: {error.strerror}"]}
     if holder is None:

@@ -148,7 +148,7 @@ def _foreign_ca_errors(node: ControlNodePki, foreign: t.Sequence[tuple[str, str,
             )
     if is_ours:
         refusals.append(
-            "other hosts belong to this environment. To take a host over from another one, remove it there first (remove_server.yml);"
+            f"other hosts belong to this environment, {node.environment}. To take a host over from another one, remove it there first (remove_server.yml);"
             " if that environment does not exist any more, remove it from the host (docs/operations/removal.md)"
         )
         return refusals

@@ -44,6 +44,11 @@ def inventory_group_errors(groups: Groups, sources: t.Sequence[str], needed: str
     return [] if groups.get(needed) else [f"no host is in group {needed}. {_source_hint(sources) or _empty_group_hint(groups, sources)}"]
 
 
+def describe_several_inventories(sources: t.Sequence[str]) -> list[str]:
+    """Return a hint for hosts of different environments, or nothing if the run has only one inventory."""
+    return [f"this run joins the inventories {' and '.join(sources)}: name only those of one environment with -i"] if len(sources) > 1 else []
+
+
 def _source_hint(sources: t.Sequence[str]) -> str:
     """Return a hint about a mistake in -i, or "" if there is none. A source with a comma is a list of hosts."""
     read = {os.path.realpath(each) for each in sources}

@@ -8,10 +8,13 @@
 
 import contextlib
 import pathlib
+import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+
+COPY_NAME = re.compile(r"[0-9a-f]{64}-(?P<serial>[0-9a-f]+)\.pem")
 
 
 def load_first(pem: bytes) -> list[t.Any]:

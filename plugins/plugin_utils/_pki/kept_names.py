@@ -24,12 +24,10 @@ def read_present_names(certificate: x509.Certificate | None, authorities: t.Sequ
     return names if names[:1] == [own_name] else []
 
 
-def choose_names(*, present: Names, required: Names, optional: Names, in_use: Names) -> Names:
-    """The names for the certificate. An `optional` name is added only if the names change anyway."""
-    needed = [*required, *(name for name in present if name in in_use)]
-    if set(needed) <= set(present) <= {*needed, *optional}:
-        return present
-    return list(dict.fromkeys([needed[0], *optional, *needed]))
+def choose_names(*, present: Names, required: Names, tolerated: Names, in_use: Names) -> Names:
+    """The names for the certificate. A `tolerated` name is never added, because each administrator may have another one. It may stay."""
+    needed = [*required, *(name for name in present if name in in_use or name in tolerated)]
+    return present if set(needed) == set(present) else list(dict.fromkeys(needed))
 
 
 def list_dropped_addresses(present: Names, chosen: Names) -> list[str]:

@@ -10,7 +10,8 @@ import dataclasses
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
+from ansible.module_utils.parsing.convert_bool import boolean
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.service import Service, Variable
 
 
 @dataclasses.dataclass(frozen=True)
@@ -22,7 +23,6 @@ class OwnFiles:
 
     name: str
     groups: t.Mapping[str, t.Sequence[str]]
-    source: str
     service: str
     pair: t.Sequence[str]
     service_pair: t.Sequence[str]
@@ -38,11 +38,30 @@ class OwnFiles:
         return self.service_pair if all(self.service_pair) and self.service != "ssod" else self.pair
 
 
+def read_own_files(service: Service, groups: t.Mapping[str, t.Sequence[str]], variable: Variable) -> OwnFiles:
+    def text(name: str) -> str:
+        return str(variable(name, ""))
+
+    return OwnFiles(
+        name=service.host,
+        groups=groups,
+        service=service.kind,
+        pair=[text("sso_certificate_file"), text("sso_certificate_key_file")],
+        service_pair=[text("sso_service_certificate_file"), text("sso_service_certificate_key_file")],
+        ca=text("sso_certificate_ca_file"),
+        are_remote=boolean(variable("sso_certificate_files_remote", True), strict=False),
+        address=service.address,
+        topology=text("sso_topology"),
+        database_host=text("sso_database_host"),
+        database_address=text("sso_database_address"),
+    )
+
+
 def plan_own_files(files: OwnFiles) -> dict[str, t.Any]:
     """The `errors` of the variables, the `sources` of the three files, and the `requirements` for the certificate."""
     paths = [path if files.are_remote else _find_on_control_node(path) for path in (*files.chosen_pair, files.ca)]
     return {
-        "errors": [*certificate_name_errors([files.name]), *(_file_errors(files) if files.source == "files" else ())],
+        "errors": list(_file_errors(files)),
         "sources": dict(zip(("certificate", "key", "ca"), paths, strict=True)),
         "requirements": _requirements(files),
     }

@@ -43,7 +43,7 @@ POSTGRESQL_FLAG = b"# Written by holdfast.sso: see `journalctl -u holdfast-certi
 
 @dataclasses.dataclass(frozen=True)
 class Settings:
-    """What tasks/renewal.yml writes for one service. `certificate` and `key` are the tool's files, and `directory` has the installed ones."""
+    """The settings of one service. `certificate` and `key` are the tool's files, and `directory` has the installed ones."""
 
     certificate: str
     key: str

@@ -1,13 +1,15 @@
 ---
 - name: Give ssod a certificate
-  ansible.builtin.include_role:
+  ansible.builtin.import_role:
     name: holdfast.sso.pki
+    public: false
+    rolespec_validate: false  # its task checks the variables
   vars:
     _sso_predicts_certificate: "{{ _sso_install.is_predicted }}"
 
 - name: With your own CA, tell every server which keys ssod uses
   ansible.builtin.include_tasks: server_keys.yml
-  when: _sso_lists_server_keys
+  when: _sso_certificate.lists_server_keys
 
 - name: Make the key that seals the keyring
   ansible.builtin.import_tasks: sealing.yml

@@ -18,7 +18,7 @@
   holdfast.sso._ssod_service:
     state: started
     has_new_files: "{{ __sso_configured.needs_restart or __sso_sealed is changed }}"
-    has_new_certificate: "{{ not __sso_signed.complete | default(false) }}"
+    has_new_certificate: "{{ _sso_certificate.is_changed }}"
   register: __sso_service
 
 - name: Refuse to restart any server if one would lose its only keyring

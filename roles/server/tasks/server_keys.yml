@@ -2,37 +2,33 @@
 # Gives every server the list of the keys that ssod uses. It also visits the servers that are not in this play, because they must know a new
 # key before its owner uses it. ssod reads the list by itself when it meets an unknown key.
 - name: Read the certificate and the list of keys of each server
-  ansible.builtin.command:
-    argv: [cat, "{{ _sso_etc }}/tls/server.pem", "{{ _sso_server_keys_file }}"]
+  holdfast.sso._tls_files:
+    paths: ["{{ _sso_etc }}/tls/server.pem", "{{ _sso_server_keys_file }}"]
   delegate_to: "{{ item }}"
   loop: "{{ groups['sso_servers'] }}"
   run_once: true
   register: __sso_server_files
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
-  failed_when: false  # a new server has neither file
-  changed_when: false
-  check_mode: false
+  failed_when: false  # a host that cannot be read counts as dead
 
 - name: Read the certificates of PostgreSQL and Prometheus
-  ansible.builtin.command:
-    argv: [cat, /etc/postgresql/tls/server.pem, "{{ hostvars[item].sso_monitoring_directory | default('/etc/prometheus/holdfast') }}/tls/server.pem"]
+  holdfast.sso._tls_files:
+    paths: [/etc/postgresql/tls/server.pem, "{{ hostvars[item].sso_monitoring_directory | default('/etc/prometheus/holdfast') }}/tls/server.pem"]
   delegate_to: "{{ item }}"
   loop: "{{ (groups['sso_database'] | default([]) + groups['sso_monitoring'] | default([])) | unique }}"
   run_once: true
   register: __sso_service_files
   ignore_unreachable: true
   ignore_errors: true  # otherwise a dead host would end the play
-  failed_when: false  # most hosts have only one of the files
-  changed_when: false
-  check_mode: false
+  failed_when: false  # a host that cannot be read counts as dead
 
 - name: Ask a server which servers are enrolled
   holdfast.sso.server_info:
     may_be_down: true
     caller: "{{ hostvars[item].sso_operator | default(sso_operator) }}"
   delegate_to: "{{ item }}"
-  loop: "{{ __sso_server_files.results | selectattr('rc', 'defined') | selectattr('rc', 'eq', 0) | map(attribute='item') }}"
+  loop: "{{ __sso_server_files.results | selectattr('stdout', 'defined') | selectattr('stdout', 'search', 'server-keys') | map(attribute='item') }}"
   loop_control:
     break_when: __sso_roster.servers | default(none) is not none
   run_once: true
@@ -53,7 +49,7 @@
     dest: "{{ _sso_server_keys_file }}"
     mode: "0644"
   delegate_to: "{{ item }}"
-  loop: "{{ _sso_server_keys.outdated if _sso_server_keys.content else [] }}"
+  loop: "{{ _sso_server_keys.writes }}"
   run_once: true
 
 - name: Remove the list of keys when every certificate says that it is for ssod
@@ -61,13 +57,5 @@
     path: "{{ _sso_server_keys_file }}"
     state: absent
   delegate_to: "{{ item }}"
-  loop: "{{ [] if _sso_server_keys.content else _sso_server_keys.outdated }}"
+  loop: "{{ _sso_server_keys.removes }}"
   run_once: true
-
-- name: Name the servers that lack the new list of keys
-  holdfast.sso._report:
-    msg: >-
-      {{ _sso_server_keys.missed | join(', ') }} did not get the list of keys, and would refuse a server with a new key: run
-      renew_certificates.yml when it is back
-  run_once: true
-  when: _sso_server_keys.outdated | length > 0 and _sso_server_keys.missed | length > 0 and not ansible_check_mode

@@ -19,11 +19,6 @@ _sso_rclone_directory: /etc/ssod/rclone.d
 _sso_delivery_unit: /etc/systemd/system/holdfast-deliver.service
 _sso_selinux_module: "{{ lookup('ansible.builtin.file', 'holdfast.cil') }}"
 
-# The environment's CA marks the certificates of ssod. Without that CA or its key, the servers need a list of keys instead.
-_sso_lists_server_keys: >-
-  {{ sso_certificate_source | default('environment_ca') == 'files' or sso_ca_key_is_lost | default(false) | bool
-     or _sso_server_keys_file in (__sso_found | default({})).stdout | default('') }}
-
 # _sso_infos has the answer of each host.
 _sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
 _sso_left_out: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) | sort }}"

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import importlib
 import inspect
 import pathlib
 import re
@@ -70,18 +69,3 @@ def test_every_private_variable_is_defined_and_used() -> None:
     # Actions set these. The task that opens a copy of a snapshot chooses the name of the last one.
     assert used - defined == {"_sso_host", "_sso_os", "_sso_password", "_sso_servers_table", "_sso_opened_copy"}
     assert {name for name in defined - used - in_python if not name.startswith("__")} == set()
-
-
-@pytest.mark.parametrize(
-    ("contents", "plan"),
-    [
-        ("pki/tasks/main.yml", "_pki.steps.certificate_steps"),
-        ("pki/tasks/control_node.yml", "_pki.steps.control_node_steps"),
-    ],
-)
-def test_contents_list_exactly_the_steps_that_the_plan_knows(contents: str, plan: str) -> None:
-    listed = re.findall(r"(?m)^ +- ([a-z_/]+) +# \w", TEXTS[ROOT / "roles" / contents])
-    module, _dot, name = plan.rpartition(".")
-    source = inspect.getsource(getattr(importlib.import_module(f"ansible_collections.holdfast.sso.plugins.plugin_utils.{module}"), name))
-    tables = "".join(re.findall(r"(?s)(?:steps|preparation) = \{.*?\n    \}", source))
-    assert sorted(listed) == sorted(re.findall(r'(?m)^ +"([a-z_/]+)":', tables) + re.findall(r'return \["(\w+)"\]', source))

@@ -25,8 +25,11 @@ def test_check_mode_writes_no_passphrase_no_ca_and_no_revocation(tmp_path: pathl
     (pki / "ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 100, datetime.datetime.now(datetime.UTC)))
     tasks = [
         {"holdfast.sso._passphrase": {"path": "pki/passphrase", "encrypted_like": "pki/ca.key"}},
-        {"holdfast.sso.ca": {"act": "make", "pki_dir": "pki", "name": "next", "environment": "e", "days": 100}},
-        {"holdfast.sso.ca": {"act": "revoke", "pki_dir": "pki", "revoked": [{"serial": "1f", "revoked_at": "2026-01-02T03:04:05Z"}]}},
+        {"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": "ca", "rolespec_validate": False}, "vars": {"sso_pki_dir": "pki/next"}},
+        {
+            "ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": "crl", "rolespec_validate": False},
+            "vars": {"sso_pki_dir": "pki", "_sso_revoked_certificates": [{"serial": "1f", "revoked_at": "2026-01-02T03:04:05Z"}]},
+        },
     ]
     (tmp_path / "play.json").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
     command = [sys.executable, "-m", "ansible", "playbook", "--check", "-i", "localhost,", "play.json"]

@@ -17,7 +17,7 @@ import types
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.action import program_certificate
+from ansible_collections.holdfast.sso.plugins.action import _program_certificate as program_certificate
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import find_x509_extension, public_key_der
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
@@ -51,7 +51,7 @@ class Issuer:
 
     def __init__(self, directory: pathlib.Path) -> None:
         self.directory, self.pki = directory / "program", directory / "pki"
-        self.variables: dict[str, t.Any] = {"hostvars": HOSTS}
+        self.variables: dict[str, t.Any] = {"hostvars": HOSTS, "groups": {"sso_database": list(HOSTS)}}
         self.pki.mkdir()
         self.make_ca("ca")
 
@@ -64,8 +64,8 @@ class Issuer:
         action = program_certificate.ActionModule.__new__(program_certificate.ActionModule)
         action._task, action._task_vars = types.SimpleNamespace(check_mode=check), self.variables
         action._templar = types.SimpleNamespace(template=lambda value: value)
-        needed = {"program": program, "servers": list(HOSTS), "directory": str(self.directory), "request": None, "pki_dir": str(self.pki)}
-        return action.execute({**needed, "issuer": "ca", "authorities": ["ca"], "days": 90, "renew_days": 30, **options}, ControlNodeFiles(NoVault()))
+        needed = {"program": program, "directory": str(self.directory), "request": None, "pki_dir": str(self.pki)}
+        return action.issue({**needed, "days": 90, "renew_days": 30, **options}, ControlNodeFiles(NoVault()))
 
     def content(self) -> dict[str, bytes]:
         return {path.name: path.read_bytes() for path in self.directory.glob("*")}
@@ -130,7 +130,8 @@ def test_programs_have_the_names_that_ssod_can_revoke(issuer: Issuer, name: str,
 def test_the_next_ca_issues_new_certificates_while_both_are_trusted(issuer: Issuer) -> None:
     issuer.run()
     issuer.make_ca("ca-new")
-    assert issuer.run(issuer="ca-new", authorities=["ca", "ca-new"])["changed"]
+    (issuer.pki / "rollover").write_text("issue\n")
+    assert issuer.run()["changed"]
     assert issuer.certificate().issuer == x509.load_pem_x509_certificate((issuer.pki / "ca-new.pem").read_bytes()).subject
     assert issuer.content()["ca.pem"] == (issuer.pki / "ca.pem").read_bytes() + (issuer.pki / "ca-new.pem").read_bytes()
 

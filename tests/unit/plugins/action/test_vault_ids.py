@@ -20,9 +20,12 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 pytestmark = pytest.mark.slow
 TASKS = {
     "passphrase": {"holdfast.sso._passphrase": {"path": "passphrase", "encrypted_like": "pki/ca.key"}},
-    "pki/next.key": {"holdfast.sso.ca": {"act": "make", "pki_dir": "pki", "name": "next", "environment": "e", "days": 100}},
-    "billing/client.key": {
-        "holdfast.sso.program_certificate": {"program": "billing", "servers": [], "directory": "billing", "pki_dir": "pki", "days": 90, "renew_days": 30}
+    "billing/client.key": {"holdfast.sso._program_certificate": {"program": "billing", "directory": ".", "pki_dir": "pki", "days": 90, "renew_days": 30}},
+    "pki/ca-new.key": {
+        "block": [
+            {"ansible.builtin.copy": {"content": "issue", "dest": "pki/rollover"}, "check_mode": False, "connection": "local"},
+            {"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": "ca", "rolespec_validate": False}, "vars": {"sso_pki_dir": "pki"}},
+        ]
     },
 }
 BOTH_VAULT_IDS = ("--vault-id", "dev@dev", "--vault-id", "prod@prod")

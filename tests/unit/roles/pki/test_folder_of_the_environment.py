@@ -55,13 +55,12 @@ class Folder:
         return path
 
     def run(self, playbook: str) -> tuple[int, str]:
-        control = self.place / "control"
-        options = {"playbook": playbook, "environment": "standby", "control_dir": str(control), "pki_dir": f"{control}/pki", "hosts": ["m1"]}
-        options |= {"backup_dir": f"{control}/backup", "passphrase_file": str(self.passphrase), "makes_backup": True, "uses_ca": False}
-        return self.run_task({"holdfast.sso.control_node": options})
+        variables = {"_sso_playbook": playbook, "sso_environment": "standby", "sso_certificate_source": "files", "sso_control_dir": f"{self.place}/control"}
+        variables |= {"_sso_control_dir": f"{self.place}/control", "_sso_pki_dir": f"{self.place}/control/pki"}
+        return self.run_task({"holdfast.sso._control_node": {}, "vars": variables})
 
     def run_task(self, task: dict[str, object]) -> tuple[int, str]:
-        (self.place / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": {"__sso_found": {"rc": 0, "stdout": self._on_server}}}}}))
+        (self.place / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": {"__sso_trust": {"rc": 0, "output": self._on_server}}}}}))
         (self.place / "play.json").write_text(json.dumps([{"hosts": "m1", "connection": "local", "gather_facts": False, "tasks": [task]}]))
         command = [sys.executable, "-m", "ansible", "playbook", "-v", "--check", "-i", "hosts.json", "play.json"]
         done = subprocess.run(command, cwd=self.place, env=os.environ | {"HOLDFAST_RUNNER": "false"}, capture_output=True, text=True, check=False)

@@ -23,7 +23,7 @@ PLAY = """
 def test_all_names_that_do_not_fit_are_listed_first(tmp_path: pathlib.Path) -> None:
     (tmp_path / "play.yml").write_text(PLAY)
     hosts = ["m1", "db-1.example.com", "tag_Name_sso", "192.0.2.7", "app_", "a" * 65]
-    command = [sys.executable, "-m", "ansible", "playbook", "-i", ",".join(hosts), "-c", "local", "play.yml"]
+    command = [sys.executable, "-m", "ansible", "playbook", "-i", ",".join(hosts), "-c", "local", "-vvv", "play.yml"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert f"app_, {'a' * 65} would be in a certificate" in " ".join(done.stdout.split()), done.stdout
-    assert "Check which CA" not in done.stdout
+    assert " EXEC " not in done.stdout

@@ -104,7 +104,7 @@ def test_job_may_not_change_the_files_of_a_checkout(place: pathlib.Path, playboo
 
 def test_actions_refuse_by_themselves_if_roles_are_used_without_the_playbooks(place: pathlib.Path) -> None:
     actions = [
-        {"holdfast.sso.ca": {"act": "make", "pki_dir": "control/pki", "environment": "e", "days": 100}},
+        {"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": "ca"}},
         {"holdfast.sso._passphrase": {"path": "control/passphrase", "encrypted_like": "control/pki/ca.key"}},
         {"holdfast.sso.environment_backup": {"act": "begin", "directory": "control/dumps", "engine": "sqlite", "hosts": {"m1": {}}}},
     ]

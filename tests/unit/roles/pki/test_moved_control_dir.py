@@ -45,12 +45,12 @@ def test_run_without_sso_control_dir_says_where_the_files_are(tmp_path: pathlib.
     make_ca(tmp_path / "shared")
     (tmp_path / DEFAULT / "pki").mkdir(parents=True)
     (tmp_path / DEFAULT / "pki/ca.pem").write_text(f"This is no certificate. The CA of this environment is in {tmp_path}/shared/pki\nThis file stops\n")
-    code, printed = run(tmp_path, "authority")
+    code, printed = run(tmp_path, "main")
     assert code == 2
     assert f"were moved to {tmp_path}/shared. Next: set sso_control_dir" in printed
-    assert "changed=0 unreachable=0 failed=0" in run(tmp_path, "authority", *MOVED)[1]
+    assert run(tmp_path, "main", "--check", *MOVED)[0] == 0
 
 
 def test_run_with_sso_control_dir_writes_nothing_to_the_default_folder(tmp_path: pathlib.Path) -> None:
-    assert run(tmp_path, "authority", *MOVED)[0] == 0
+    assert run(tmp_path, "ca", *MOVED)[0] == 0
     assert ((tmp_path / "shared/pki/ca.pem").exists(), (tmp_path / DEFAULT).exists()) == (True, False)

@@ -27,7 +27,7 @@ def run(directory: pathlib.Path, inventory: dict[str, t.Any], play: dict[str, t.
     (directory / "play.json").write_text(json.dumps([{"gather_facts": False, **play}]))
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", *arguments]
     done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-    return done.returncode, " ".join(done.stdout.split())
+    return done.returncode, " ".join((done.stdout + done.stderr).split())
 
 
 def test_a_run_on_one_server_reaches_all_that_answer(tmp_path: pathlib.Path) -> None:
@@ -38,7 +38,7 @@ def test_a_run_on_one_server_reaches_all_that_answer(tmp_path: pathlib.Path) -> 
     dead_ssh.write_text("#!/bin/sh\nexit 255\n")
     dead_ssh.chmod(0o755)
     inventory = {"sso_servers": {"hosts": {"m1": LOCAL, "s1": LOCAL, "down": {"ansible_ssh_executable": str(dead_ssh)}}}}
-    role = {"name": "holdfast.sso.server", "tasks_from": "configure/server_keys"}
+    role = {"name": "holdfast.sso.server", "tasks_from": "server_keys"}
     play = {"hosts": "s1", "any_errors_fatal": True, "tasks": [{"ansible.builtin.import_role": role}]}
     variables = json.dumps({"sso_certificate_source": "files", "_sso_etc": f"{tmp_path}/{{{{ item }}}}"})
 
@@ -48,22 +48,3 @@ def test_a_run_on_one_server_reaches_all_that_answer(tmp_path: pathlib.Path) -> 
         assert [line.split()[1] for line in (tmp_path / name / "tls/server-keys").read_text().splitlines()[1:]] == ["m1", "s1"]
     code, output = run(tmp_path, inventory, play, "-e", variables)
     assert code == 0 and "changed=0" in output, output
-
-
-def test_postgresql_beside_ssod_needs_another_key(tmp_path: pathlib.Path) -> None:
-    files = {"sso_certificate_source": "files", "sso_certificate_file": "/a.pem", "sso_certificate_key_file": "/a.key", "sso_certificate_ca_file": "/ca.pem"}
-    servers = {
-        "shared": {},
-        "same": {"sso_service_certificate_file": "/b.pem", "sso_service_certificate_key_file": "/a.key"},
-        "apart": {"sso_service_certificate_file": "/b.pem", "sso_service_certificate_key_file": "/b.key"},
-    }
-    inventory = {"sso_servers": {"hosts": servers}, "sso_database": {"hosts": {"db1": {}}}, "all": {"vars": files | LOCAL}}
-    tasks = [
-        {"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": "preflight"}},
-        {"ansible.builtin.debug": {"msg": "{{ inventory_hostname }} takes {{ _sso_own_files.sources.key }}"}},
-    ]
-    output = run(tmp_path, inventory, {"hosts": "all", "tasks": tasks}, "-e", "sso_certificate_directory=/etc/postgresql/tls")[1]
-    for expected in ("shared also runs ssod", "same also runs ssod", "apart takes /b.key", "db1 takes /a.key"):
-        assert expected in output
-    output = run(tmp_path, inventory, {"hosts": "sso_servers", "tasks": tasks})[1]
-    assert all(f"{name} takes /a.key" in output for name in servers), output

@@ -108,6 +108,17 @@ def test_servers_of_two_environments_are_refused() -> None:
     assert "different environments: m1, m2; s1" in only_error(check_environment(inventory(), existing))
 
 
+def test_two_inventories_are_named_and_no_restore_is_advised() -> None:
+    existing = hosts({"m1": server_info("m1"), "s1": server_info("s1", environment="e2")}) | {"parts": {"s1": ["keyring", "other database"]}}
+    errors = check_environment(inventory(), existing | {"sources": ["production", "staging"]})
+    assert ["and e2" in errors[0], "production and staging" in errors[1], "restore_database" in str(errors)] == [True, True, False]
+
+
+def test_clone_of_a_running_server_is_called_a_copy() -> None:
+    existing = hosts({"m1": server_info("m1"), "s1": server_info("s1"), "new": server_info("s1")})
+    assert only_error(check_environment(inventory({"sso_servers": ["m1", "m2", "s1", "new"]}), existing)).startswith("new is a copy of the machine s1")
+
+
 def test_run_is_refused_if_it_would_begin_an_environment_beside_the_existing_one() -> None:
     """A server that holds a master secret has an environment, even if its ssod does not run."""
     for engine in ("postgresql", "external"):

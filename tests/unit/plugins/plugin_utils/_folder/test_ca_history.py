@@ -9,13 +9,12 @@ from __future__ import annotations
 import datetime
 import pathlib
 import shutil
-import types
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.action.ca import ActionModule
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.removed_servers import rebuilt_server_errors, removed_server_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import ca_history, comparison
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ca_folder import CaFolder
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
@@ -31,12 +30,6 @@ def make_ca(folder: pathlib.Path, name: str, revoked: t.Sequence[int] = ()) -> c
     authority = ca.load_ca(certificate, key)
     (folder / f"{name}.crl").write_bytes(ca.update_crl(authority, None, [ca.Revocation(each, NOW) for each in revoked], NOW) or b"")
     return authority
-
-
-def action() -> ActionModule:
-    made = ActionModule.__new__(ActionModule)
-    made._task = t.cast("t.Any", types.SimpleNamespace(check_mode=False))
-    return made
 
 
 def on_host(folder: pathlib.Path, *trusted: str) -> dict[str, bytes]:
@@ -88,7 +81,7 @@ def test_incident_takes_no_revocation_back(folders: tuple[pathlib.Path, pathlib.
     assert compared.verdict.old_parts == {"crl"}
     newer = comparison.find_newest_crl(compared.hosts, {"db": on_host(new, "ca")})
     assert ca_history.choose_crl(own=(old / "ca.crl").read_text(), newer=newer) == (new / "ca.crl").read_text()
-    action().execute({"act": "revoke", "pki_dir": str(old), "name": "ca", "revoked": [], "newer_crl": newer}, FILES)
+    CaFolder(FILES, str(old)).revoke("ca", [ca.Revocation(each, NOW) for each in ca_history.list_serials(newer.encode())])
     assert ca_history.list_serials(ca_history.choose_crl(own=(old / "ca.crl").read_text(), newer=newer).encode()) == {1, 2}
 
 
@@ -127,12 +120,3 @@ def test_new_host_in_an_incident_trusts_what_all_hosts_trust(folders: tuple[path
     found = {"m1": on_host(new, *trusted, "planted"), "m2": on_host(new, *trusted)}
     common = comparison.list_common_cas(compare(old, "restore_database", **found).hosts, found)
     assert common.strip().encode() == found["m2"]["/tls/ca.pem"]
-
-    options = {"act": "issue", "pki_dir": str(old), "name": "ca", "host": "db2", "names": ["DNS:db2"], "optional_names": [], "names_in_use": [], "days": 9}
-    options |= {"request": ca.create_csr(ca.generate_private_key_pem()).decode(), "renew_days": 1, "for_ssod": False, "for_client": False}
-    options |= {"found": "", "found_in": "/tls", "trusted": common, "is_folder_old": True}
-    if "ca" in trusted:
-        assert {each["name"]: each["content"] for each in action().execute(options, FILES)["install"]}["ca.pem"] == common
-    else:
-        with pytest.raises(ControlNodeFileError, match="the other hosts no longer trust this CA"):
-            action().execute(options, FILES)

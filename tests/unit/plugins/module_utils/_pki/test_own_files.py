@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import datetime
 import ipaddress
+import re
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.modules.certificate_files import check_certificate_files
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.own_files import read_checked_files
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -53,6 +55,10 @@ def test_the_limits_of_a_ca_are_checked(name: str, address: str, length: int | N
         "/tls/sso.key": own[1].private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()),
         "/tls/ca.pem": root[0].public_bytes(Encoding.PEM),
     }
-    options = {"certificate": "/tls/sso.pem", "key": "/tls/sso.key", "ca": "/tls/ca.pem", "server_name": name, "database_login": name, "reached_at": [address]}
-    result = check_certificate_files({**options, "usages": ["serverAuth", "clientAuth"]}, files.__getitem__)
-    assert (f"OpenSSL refuses /tls/sso.pem: {error}" in result["msg"]) if error else result == {}
+    paths = {"certificate": "/tls/sso.pem", "key": "/tls/sso.key", "ca": "/tls/ca.pem"}
+    requirements = {"server_name": name, "database_login": name, "reached_at": [address], "usages": ["serverAuth", "clientAuth"]}
+    if error:
+        with pytest.raises(SsodError, match=re.escape(f"OpenSSL refuses /tls/sso.pem: {error}")):
+            read_checked_files(paths, requirements, files.__getitem__)
+    else:
+        assert [each.content for each in read_checked_files(paths, requirements, files.__getitem__)] == list(files.values())

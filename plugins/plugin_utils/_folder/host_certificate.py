@@ -1,0 +1,141 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+# Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
+
+"""Decides whether a host needs a certificate of the environment's CA, issues it, and lists the files that the host lacks."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import functools
+import typing as t
+
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import ca_history
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ca_folder import CaFolder, utc_now
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ownership import HostFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, kept_names
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate, load_first
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.service import Service
+lazy from cryptography import x509
+
+_MISSING = HostFile("", b"")
+
+
+@dataclasses.dataclass(frozen=True)
+class HostCertificate:
+    """`found` has the host's files by path, and of a private key only the public half.
+
+    During an incident, the hosts may have `newer_cas` than the folder, or a `newer_crl`. `names_in_use` stay in the certificate.
+    """
+
+    folder: CaFolder
+    service: Service
+    found: t.Mapping[str, HostFile]
+    newer_cas: str | None = None
+    newer_crl: str = ""
+    names_in_use: t.Sequence[str] = ()
+
+    @functools.cached_property
+    def current(self) -> x509.Certificate | None:
+        return next(iter(load_first(self._file("server.pem").content)), None)
+
+    @functools.cached_property
+    def trusted(self) -> str:
+        return self.folder.read_trusted() if self.newer_cas is None else self.newer_cas
+
+    @property
+    def crl(self) -> str:
+        return ca_history.choose_crl(own=self.folder.read_crls(), newer=self.newer_crl) if self.newer_cas is None else self.newer_crl
+
+    @property
+    def is_kept(self) -> bool:
+        """Whether the host keeps its certificate and its key in any case, because the CA's key is lost or the folder is old."""
+        return self.current is not None and (self.newer_cas is not None or not self.folder.has(f"{self.folder.issuer}.key"))
+
+    @property
+    def has_key(self) -> bool:
+        """Whether the host shows a key that it can keep, with the right permissions."""
+        key, service = self._file("server.key"), self.service
+        return key.permissions == f"{service.key_mode[1:]} {service.owner} {service.group}" and (self.is_kept or ca.is_host_public_key(key.content))
+
+    @property
+    def dropped_names(self) -> list[str]:
+        """The host names and IP addresses that a new certificate would lose."""
+        return [] if self.is_kept or self.service.is_client else kept_names.list_dropped_addresses(self._present_names, self._spec.names)
+
+    def is_due(self, request: bytes = b"") -> bool:
+        """Whether the host needs a certificate for the key of the signing request, or else for the key that it shows."""
+        if self.is_kept:
+            return False
+        if not request and not ca.is_host_public_key(request := self._file("server.key").content):
+            return True
+        authority = self.folder.read_certificate(self.folder.issuer)
+        return ca.certificate_needs_renewal(self.current, authority, request, self._spec, self.service.renew_days, utc_now())
+
+    def require_trusted_issuer(self) -> None:
+        if self.newer_cas is not None and self.folder.read_certificate(self.folder.issuer) not in load_certificates(self.trusted.encode()):
+            raise ca.CaError(f"{self.service.host} needs a certificate, but the other hosts no longer trust this CA: get the newer folder, and run this again")
+
+    def issue(self, request: bytes) -> x509.Certificate:
+        new = ca.issue_certificate(self.folder.load_authority(self.folder.issuer), request, self._spec, utc_now())
+        host, key_file, has_same_key = self.service.host, self.service.path("server.key"), self._has_key_of(new)
+        # PostgreSQL would accept a new certificate for a revoked key, because its list has only the earlier serial numbers.
+        serials = self.folder.list_serials(certificate_key_hash(new)) | ({self.current.serial_number} if has_same_key else set())
+        if serials & self.folder.list_revoked(self.folder.issuer):
+            raise ca.CaError(
+                f"the key {key_file} on {host} was revoked with its server: take the host out of the inventory, or delete the key and run add_server.yml"
+            )
+        # A removal revokes a key. So removing the copy of a machine would also lock out the original.
+        if self.service.is_ssod and has_same_key and not ca.has_dns_name(self.current, host):
+            raise ca.CaError(
+                f"{host} has the key of another server, {self.current.subject.rfc4514_string()}, so it is a copy of that machine: delete {key_file}"
+                f" on {host}, and run this again"
+            )
+        self.folder.record_issued(new)
+        return new
+
+    def describe_key_change(self, new: x509.Certificate) -> dict[str, t.Any]:
+        """The `new` certificate of a client and its `known` ones, unless it keeps its key. Rights go by the name, so earlier keys must end."""
+        if not self.service.is_client or self._has_key_of(new):
+            return {}
+        return {"new": identify_certificate(new), "known": [identify_certificate(each) for each in self.folder.read_client_copies(self.service.host)]}
+
+    def list_missing_files(self, new: str = "") -> dict[str, str]:
+        """The content of each file that the host lacks, or has with other content or permissions. `new` is its new certificate, as PEM."""
+        wanted = {"server.pem": new or (ca.certificate_to_pem(self.current) if self.current and not self.is_kept else "")}
+        if self.newer_cas is None or self.current is None:
+            wanted["ca.pem"] = self.trusted
+        if self.service.takes_crl:
+            wanted["revoked.crl"] = self.crl
+        if self.newer_cas is None:  # the history is last, so that a host never claims a step that it has not taken
+            wanted[ca_history.FILE_NAME] = self.folder.history_for_host(self._file(ca_history.FILE_NAME).content)
+        return {name: text for name, text in wanted.items() if text and self._file(name) != HostFile("644 root root", text.strip().encode())}
+
+    def _file(self, name: str) -> HostFile:
+        return self.found.get(self.service.path(name), _MISSING)
+
+    def _has_key_of(self, new: x509.Certificate) -> bool:
+        return self.current is not None and certificate_key_hash(self.current) == certificate_key_hash(new)
+
+    @functools.cached_property
+    def _present_names(self) -> kept_names.Names:
+        own_name = ca.subject_alternative_names(self.service.names)[0]
+        return kept_names.read_present_names(self.current, load_certificates(self.trusted.encode()), own_name)
+
+    @functools.cached_property
+    def _spec(self) -> ca.CertificateSpec:
+        service = self.service
+        if service.is_client:
+            return ca.client_host_spec(service.host, service.days)
+        required = ca.subject_alternative_names(service.names)
+        # The first name of a list keeps its case.
+        in_use = ca.subject_alternative_names([service.names[0], *self.names_in_use])
+        tolerated = []
+        with contextlib.suppress(ca.CaError):  # an alias of ssh need not be a valid name
+            tolerated = ca.subject_alternative_names([service.names[0], service.ssh_host])
+        names = kept_names.choose_names(present=self._present_names, required=required, tolerated=tolerated, in_use=in_use)
+        return ca.CertificateSpec(service.host, names, service.days, for_ssod=service.is_ssod)
