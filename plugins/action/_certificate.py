@@ -26,6 +26,7 @@ import functools
 import typing as t
 
 from ansible.errors import AnsibleActionFail, AnsibleError
+from ansible.template import trust_as_template
 from ansible_collections.holdfast.sso.plugins.action._tls_files import make_script
 from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
@@ -114,7 +115,10 @@ class ActionModule(PkiAction):
             self._use_own_files()
 
     def _use_environment_ca(self) -> None:
-        paths = [*map(self.service.path, (*COMPARED_FILES, "server-keys", "server.key")), self.renewal.timer_file]
+        # The other members of _sso_renewal may need a service that check mode has not installed.
+        name = self._templar.evaluate_expression(trust_as_template("_sso_renewal.service | default(none)"))
+        timer_file = Renewal(self.service, self.service.kind if name is None else name).timer_file
+        paths = [*map(self.service.path, (*COMPARED_FILES, "server-keys", "server.key")), timer_file]
         output = self.read_first(make_script(paths))
         found = parse_host_files(output)
         self.progress.lists_server_keys |= self.service.path("server-keys") in found
@@ -131,7 +135,7 @@ class ActionModule(PkiAction):
             self._predict()
             return
         host = dataclasses.replace(host, names_in_use=self._find_names_in_use(host.dropped_names))
-        self._install(host, self.renewal.describe_removal() if self.renewal.timer_file in found else None)
+        self._install(host, self.renewal.describe_removal() if timer_file in found else None)
         if warning := ca.ca_expiry_warning(self.folder.read_certificate(self.folder.issuer), self.service.days, utc_now()):
             self._display.warning(warning)
 

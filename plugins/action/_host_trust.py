@@ -15,8 +15,9 @@ Options:
 from __future__ import annotations
 
 import os
+import typing as t
 
-from ansible.errors import AnsibleError
+from ansible.errors import AnsibleError, AnsibleUndefinedVariable
 from ansible_collections.holdfast.sso.plugins.action._tls_files import make_script
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.nested_action import NestedAction
@@ -48,6 +49,13 @@ class ActionModule(PkiAction, NestedAction):
             secret = self._ask("holdfast.sso.master_secret_info", caller=self.variable("sso_operator", "root")).get("secret") or {}
             result["needs_passphrase"] = (secret.get("backup") or {}).get("protection") == "passphrase"
         return result
+
+    def variable(self, name: str, default: t.Any = None) -> t.Any:
+        """A value that needs facts must not keep this task from reading the host."""
+        try:
+            return super().variable(name, default)
+        except AnsibleUndefinedVariable:
+            return default
 
     def _check_variables(self, undefined: list[str]) -> list[str]:
         options = {"hosts": [], "other_errors": certificate_name_errors(self.variables["ansible_play_hosts_all"])}

@@ -108,7 +108,7 @@ class PkiAction(HostAction):
 
     def _is_undefined(self, name: str) -> bool:
         try:
-            self.variable(name)
+            self._templar.template(self.variables[name])
         except AnsibleUndefinedVariable:
             return True
         except AnsibleError:

@@ -52,8 +52,8 @@ def read_own_files(service: Service, groups: t.Mapping[str, t.Sequence[str]], va
         are_remote=boolean(variable("sso_certificate_files_remote", True), strict=False),
         address=service.address,
         topology=text("sso_topology"),
-        database_host=text("sso_database_host"),
-        database_address=text("sso_database_address"),
+        database_host=text("sso_database_host") if service.kind == "postgresql" else "",
+        database_address=text("sso_database_address") if service.kind == "postgresql" else "",
     )
 
 

@@ -102,7 +102,7 @@ def test_postgresql_keeps_a_name_while_a_server_is_silent(place: Place) -> None:
     kept = []
     for others in ({"down": silent}, {}):
         place.hosts = {name: place.hosts[name] for name in HOSTS} | others
-        place.run("--limit", "m1", sso_certificate_takes_crl=True)
+        place.run("--limit", "m1", sso_certificate_takes_crl=True, _sso_renewal={"service": "postgresql", "reload": ["{{ not_known_yet }}"]})
         kept.append(ca.has_dns_name(load_certificates((place.path / "m1/server.pem").read_bytes())[0], "old..name"))
     assert kept == [True, False]
 
