@@ -2,7 +2,7 @@
 # Every playbook imports this first, directly or through control_node.yml, and gives its name in _sso_playbook.
 # Ansible skips a play without hosts, and reports success. So this play always has a host, but it connects to none.
 - name: Refuse a run that lacks hosts or variables
-  hosts: "{{ '_ansible.guard_play.choose_hosts' | holdfast.sso._decide(groups=groups, own=_sso_own_host | default('')) }}"
+  hosts: "{{ groups | holdfast.sso._guard_hosts(_sso_own_host | default('')) }}"
   strategy: linear
   gather_facts: false
   any_errors_fatal: true

@@ -8,6 +8,5 @@ ansible_ssh_pipelining: "{{ ansible_facts.sso_pipelining | default(true) }}"
 #   optional  3 s. This is the default for a host that has not answered earlier in the run
 # With the actions that ask a host first, such as server_info, a shorter limit is only for the TCP connection (plugin_utils/_ansible/login.py).
 ansible_ssh_timeout: >-
-  {{ '_ansible.login.ssh_timeout' | holdfast.sso._decide(
-       host_is=_sso_host_is | default('optional' if __sso_info.unreachable is defined else 'needed'),
-       host=inventory_hostname, short_name=inventory_hostname_short, hostvars=hostvars) }}
+  {{ _sso_host_is | default('optional' if __sso_info.unreachable is defined else 'needed')
+     | holdfast.sso._ssh_timeout(host=inventory_hostname, short_name=inventory_hostname_short, hostvars=hostvars) }}

@@ -38,8 +38,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import ca_his
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admission import admit_host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ca_folder import utc_now
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.host_certificate import HostCertificate
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.lock import one_worker_at_a_time
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ownership import certificate_fingerprint, parse_host_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.turns import take_turn
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_list
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
@@ -147,7 +147,7 @@ class ActionModule(PkiAction):
         answers = self.progress.answers if self.progress.question == "trust" else {}
         results = {name: each for name, each in answers.items() if each.get("rc") == 0} | {self.host: {"rc": 0, "output": output}}
         options = self.describe_folder() | {"known": self.first_play.get("known", []), "is_compared": bool(self.first_play)}
-        with one_worker_at_a_time("ca"):
+        with take_turn("ca"):
             admitted = self._keep(admit_host(options | {"check_mode": self._task.check_mode}, self.files, results))
             if admitted.get("failed"):
                 raise _Stop(admitted | {"_ansible_verbose_always": True})

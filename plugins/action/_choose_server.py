@@ -15,8 +15,10 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import s
 
 
 class ActionModule(DecidingAction):
+    SPEC = {"allow_serial": {"type": "bool", "default": True}}
+
     def execute(self, options: Result) -> Result:
-        if refused := refuse_without_lockstep(self, self.variables, allow_serial=True):
+        if refused := refuse_without_lockstep(self, self.variables, allow_serial=options["allow_serial"]):
             return refused
         hostvars = self.variables["hostvars"]
         running = [name for name in self.variables["ansible_play_hosts"] if not hostvars[name].get("_sso_install", {}).get("is_predicted")]

@@ -21,7 +21,6 @@ from ansible_collections.holdfast.sso.plugins.module_utils._ssod import layout
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.delivery_action import REFUSED, DeliveryAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_state import HostStateAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.turns import take_turn
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import Client, Survey, client_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.lock import lock_environment
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import is_lenient
@@ -95,5 +94,4 @@ class ActionModule(DeliveryAction, HostStateAction):
         """With --limit, no earlier play may have taken the lock."""
         if self._task.check_mode:
             return {}
-        with take_turn("lock"):  # while one host takes the lock, the next one would mistake it for that of another run
-            return lock_environment(survey.directories["control"], survey.directories["pki"])
+        return lock_environment(survey.directories["control"], survey.directories["pki"])

@@ -28,7 +28,6 @@ import tomllib
 import typing as t
 
 from ansible.errors import AnsibleError
-from ansible_collections.holdfast.sso.plugins.filter.as_list import as_list
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
 from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._host.ports import split_address
@@ -40,6 +39,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.revocation import is_key_revoked
 from ansible_collections.holdfast.sso.plugins.plugin_utils._lookups.servers import Address, list_endpoints
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_list
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import program_copy
 

@@ -29,8 +29,8 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.turns import compute_once
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.turns import compute_once
 
 BUILDER = pathlib.Path(__file__).resolve().parents[2] / "roles/server/files/wheelhouse"
 

@@ -68,13 +68,3 @@ def test_variables_that_choose_the_hosts_of_a_play_are_documented() -> None:
     names = set(re.findall(r'hosts: "\{\{ (sso_\w+) \|', playbooks))
     assert names
     assert names <= set(re.findall(r"`(sso_\w+)`", (PROJECT / PAGE).read_text()))
-
-
-def test_plugins_read_only_private_variables_that_a_role_defines() -> None:
-    """A plugin may take a missing variable for an answer, such as "this server needs no restart"."""
-    name = r"_{1,2}sso_\w+"
-    plays = "".join(path.read_text() for folder in ("roles", "playbooks") for path in (PROJECT / folder).rglob("*.yml"))
-    defined = {*re.findall(rf"(?m)^ *({name}):", plays), *re.findall(rf"(?:register|loop_var): ({name})", plays)}
-    read = {each for path in PROJECT.glob("plugins/**/*.py") for each in re.findall(rf"""["']({name})["']""", path.read_text())}
-    assert {"__sso_info", "_sso_plan"} <= read
-    assert read - defined == {"_sso_entry", "_sso_host", "_sso_os", "_sso_password", "_sso_servers_table"}  # plugins set them

@@ -20,7 +20,7 @@ LISTING_OPTIONS = ("syntax", "listhosts", "listtasks", "listtags")
 MATCHING_TAGS = frozenset({"all", "untagged"})
 
 
-def choose_hosts(*, groups: Groups, own: str = "") -> list[str]:
+def choose_hosts(groups: Groups, own: str = "") -> list[str]:
     """Host patterns that match at least one host of this run.
 
     The guard reads the variables of the first host. So that is the playbook's `own` host or group, if it has one, and otherwise a server.

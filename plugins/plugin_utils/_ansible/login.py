@@ -45,7 +45,7 @@ def login_seconds(host: str, hostvars: HostVars) -> int:
     return max(MIN_LOGIN_SECONDS, configured_seconds(host, hostvars))
 
 
-def ssh_timeout(*, host_is: str, host: str, short_name: str, hostvars: HostVars) -> int:
+def ssh_timeout(host_is: str, *, host: str, short_name: str, hostvars: HostVars) -> int:
     """The value of ansible_ssh_timeout. playbooks/vars/connection.yml describes `host_is`.
 
     In a delegated task, inventory_hostname is still the host of the play. Only `short_name` is that of the host to which Ansible connects.

@@ -23,20 +23,13 @@ import typing as t
 from ansible import constants as C
 from ansible import context
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import find_runner
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.turns import take_turn
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 HOLDER = pathlib.Path(__file__).with_name("lock_holder.py")
 LOCK_FILE = ".lock"
 # The number or name of the job in AWX, GitHub Actions, GitLab CI and Jenkins.
 JOB_VARIABLES = ("JOB_ID", "GITHUB_RUN_ID", "CI_JOB_ID", "BUILD_TAG")
-
-
-@contextlib.contextmanager
-def one_worker_at_a_time(name: str) -> t.Iterator[None]:
-    """Wait for the other workers of this run that use the same name. Without run_once, the workers of all hosts run a task at once."""
-    with open(os.path.join(C.DEFAULT_LOCAL_TMP, f"holdfast-{name}.lock"), "w", encoding="utf-8") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
-        yield
 
 
 def lock_environment(control_dir: str, pki_dir: str) -> dict[str, t.Any]:
@@ -53,7 +46,7 @@ def lock_environment(control_dir: str, pki_dir: str) -> dict[str, t.Any]:
     # Ansible makes this directory for each run. Process ids and host names repeat in containers.
     run_id = os.path.basename(C.DEFAULT_LOCAL_TMP)
     try:
-        with one_worker_at_a_time("lock"):
+        with take_turn("lock"):
             holder = _take(path, run_id, _describe_run(runner.name if runner else ""))
     except OSError as error:
         return {"warnings": [f"other runs are not locked out, because {path} cannot be locked: {error.strerror}"]}

@@ -1,8 +1,4 @@
 ---
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
 - name: Ask every server for its state
   ansible.builtin.import_tasks: gather_state.yml
 

@@ -1,6 +1,7 @@
 ---
 - name: Choose the server to ask
   holdfast.sso._choose_server:
+    allow_serial: "{{ _sso_purpose in ['site', 'backup'] }}"
   run_once: true
   register: __sso_asked
 

@@ -1,8 +1,4 @@
 ---
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
 - name: Ask every server for its state
   ansible.builtin.import_tasks: gather_state.yml
 
@@ -49,11 +45,8 @@
       ansible.builtin.include_tasks: backup/make.yml
 
     - name: Make the next secret the current one, if every server has it
-      holdfast.sso.master_secret:
-        state: rotated
-        without: "{{ _sso_rotation_leaves_out }}"
-        timeout: "{{ sso_distribution_timeout }}"
-        caller: "{{ _sso_master_operator }}"
+      holdfast.sso._rotation:
+        step: switch
       become: true
       delegate_to: "{{ _sso_current_master }}"
       run_once: true
@@ -65,40 +58,18 @@
     _sso_rotation: "{{ __sso_rotated.rotation | default(__sso_before_rotation.rotation) }}"
   when: _sso_is_rotating or __sso_before_rotation.rotation.left > 0
 
-- name: Test the result
+- name: Back up the present keyring
+  ansible.builtin.include_tasks: backup/make.yml
   when: (_sso_is_rotating or __sso_before_rotation.rotation.left > 0) and not ansible_check_mode
-  block:
-    - name: Back up the present keyring
-      ansible.builtin.include_tasks: backup/make.yml
 
-    - name: Check that the servers have the current secret
-      holdfast.sso.master_secret_distribution:
-        servers: >-
-          {{ ('_model.servers.environment_summary' | holdfast.sso._decide(
-               infos=_sso_infos)).answering | difference(_sso_rotation_leaves_out) | sort }}
-        timeout: "{{ sso_distribution_timeout }}"
-        caller: "{{ _sso_master_operator }}"
-      become: true
-      delegate_to: "{{ _sso_current_master }}"
-      run_once: true
-
-- name: Let every server that answers encrypt and decrypt a test value
-  holdfast.sso.server_info:
-    everywhere: true
-    selftest: true
-    caller: "{{ _sso_master_operator }}"
+- name: Let every server that answers encrypt and decrypt, and report
+  holdfast.sso._rotation:
+    step: report
+    is_rotating: "{{ _sso_is_rotating }}"
+    before: "{{ __sso_before_rotation }}"
+    switch: "{{ __sso_rotated }}"
+    backup: "{{ __sso_backup | default({}) }}"
+    fetched_backup: "{{ __sso_fetched | default({}) }}"
   become: true
   delegate_to: "{{ _sso_current_master }}"
-  run_once: true
-  register: __sso_selftest
-  failed_when: false  # the report says how many servers have passed
-  when: not ansible_check_mode
-
-- name: Report
-  holdfast.sso._report:
-    msg: >-
-      {{ '_master.rotation_report.make_report' | holdfast.sso._decide(
-           environment=sso_environment | string, master=_sso_current_master, check_mode=ansible_check_mode, is_rotating=_sso_is_rotating,
-           left_behind=_sso_rotation_leaves_out, before=__sso_before_rotation, switch=__sso_rotated,
-           backup=__sso_backup | default({}), fetched_backup=__sso_fetched | default({}), selftest=__sso_selftest) }}
   run_once: true

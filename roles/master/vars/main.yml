@@ -38,14 +38,9 @@ _sso_history_takers: "{{ __sso_master_plan.history_takers }}"
 _sso_has_copies: "{{ __sso_master_plan.needs_snapshot_key_copies or _sso_backup_copies | length > 0 }}"
 _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is defined else __sso_master_plan.recipients }}"
 
-# Short names for the results of other tasks. _sso_infos has the answer of each host, and _sso_status that of tasks/ask_one_server.yml.
-_sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
+# Short names for the results of other tasks. _sso_status is the answer of tasks/ask_one_server.yml.
 _sso_answers: "{{ __sso_status.results | selectattr('server', 'defined') }}"
 _sso_status: "{{ (_sso_answers | selectattr('environment') | sort(attribute='environment.epoch', reverse=true) + _sso_answers) | first | default({}) }}"
-# After a removal, the rotation must not wait for a server that is off, because the removed one has the current secret.
-_sso_rotation_leaves_out: >-
-  {{ '_model.servers.left_out_of_rotation' | holdfast.sso._decide(
-       infos=_sso_infos, named=sso_rotate_without | holdfast.sso.as_list, follows_removal=_sso_follows_removal | default(false)) }}
 # The next secret of a rotation. Empty in check mode, which makes no secret.
 _sso_next_key_id: "{{ (__sso_prepared.secret | default({})).next_key_id | default('', true) }}"
 _sso_is_rotating: "{{ _sso_next_key_id != '' or (__sso_prepared | default({})) is changed }}"

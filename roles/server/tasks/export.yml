@@ -20,37 +20,11 @@
       changed_when: false
       check_mode: false
 
-    - name: Make the directory for it on the control node
-      holdfast.sso._on_control_node:
-        module: ansible.builtin.file
-        args:
-          path: "{{ _sso_store_file | dirname }}"
-          state: directory
-          mode: "0700"
-      # An existing directory keeps its mode.
-      when: _sso_store_file | dirname is not ansible.builtin.directory
-
     - name: Copy it to the control node
-      ansible.builtin.fetch:
+      holdfast.sso._fetch:
         src: "{{ __sso_store.path }}/store.yml"
         dest: "{{ _sso_store_file }}"
-        flat: true
-
-    - name: Keep it private on the control node
-      holdfast.sso._on_control_node:
-        module: ansible.builtin.file
-        args:
-          path: "{{ _sso_store_file }}"
-          mode: "0600"
-      when: _sso_store_file is ansible.builtin.file
-
-    - name: Write it to the disk of the control node
-      holdfast.sso._on_control_node:
-        module: ansible.builtin.command
-        args:
-          argv: ["{{ ansible_playbook_python }}", -c, "import os; os.sync()"]
-      changed_when: false
-      when: _sso_store_file is ansible.builtin.file
+        is_private: true
   always:
     - name: Remove it from this server
       ansible.builtin.file:

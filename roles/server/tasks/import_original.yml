@@ -102,20 +102,11 @@
         ssoctl: "{{ _sso_ssoctl }}"
       register: __sso_original_import
 
-    - name: Make a private directory on this control node for the tables for credentials
-      holdfast.sso._on_control_node:
-        module: ansible.builtin.file
-        args:
-          path: "{{ _sso_original_accounts | dirname }}/mappings"
-          state: directory
-          mode: "0700"
-      when: __sso_original_import.tables | length > 0
-
     - name: Copy the tables for credentials to this control node
-      ansible.builtin.fetch:
+      holdfast.sso._fetch:
         src: "{{ item }}"
-        dest: "{{ _sso_original_accounts | dirname }}/mappings/"
-        flat: true
+        dest: "{{ _sso_original_accounts | dirname }}/mappings/{{ item | basename }}"
+        is_private: true
       loop: "{{ __sso_original_import.tables }}"
       # Keep an existing table, because people may have filled it in.
       when: (_sso_original_accounts | dirname ~ '/mappings/' ~ item | basename) is not exists

@@ -1,9 +1,5 @@
 ---
 # Runs on all servers. It removes the server sso_removed_server from the environment, through one server that answers.
-- name: Refuse a play whose hosts do not run together
-  holdfast.sso._require_lockstep:
-  run_once: true
-
 - name: Ask every server for its state
   ansible.builtin.import_tasks: state/ask_servers.yml
 
@@ -14,14 +10,8 @@
   when: sso_topology == 'cluster' or (sso_topology == 'database_cluster' and sso_database_engine != 'external')
 
 - name: Refuse a removal that cannot work
-  holdfast.sso._refuse:
-    heading: the removal was refused, and nothing was changed
-    reasons: >-
-      {{ '_model.servers.removal_errors' | holdfast.sso._decide(
-           host=sso_removed_server | default('', true),
-           groups=groups, looks=_sso_infos, rotate=sso_rotate | default(''), is_gone=sso_server_is_gone | default(false) | bool,
-           leaving=_sso_leaving | default(none))
-         + '_checks.environment.environment_errors' | holdfast.sso._decide(groups=groups, sources=ansible_inventory_sources | default([], true)) }}
+  holdfast.sso._membership:
+    check: removal
   run_once: true
 
 - name: Take the server out of the cluster

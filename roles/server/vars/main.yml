@@ -5,6 +5,7 @@ _sso_current: /opt/ssod/current
 _sso_ssoctl: /opt/ssod/current/bin/ssoctl
 _sso_etc: /etc/ssod
 _sso_config: /etc/ssod/ssod.toml
+_sso_unit: /etc/systemd/system/ssod.service
 _sso_state: /var/lib/ssod
 _sso_logrotate: /etc/logrotate.d/ssod
 _sso_server_keys_file: "{{ _sso_etc }}/tls/server-keys"
@@ -19,8 +20,6 @@ _sso_rclone_directory: /etc/ssod/rclone.d
 _sso_delivery_unit: /etc/systemd/system/holdfast-deliver.service
 _sso_selinux_module: "{{ lookup('ansible.builtin.file', 'holdfast.cil') }}"
 
-# _sso_infos has the answer of each host.
-_sso_infos: "{{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars, '__sso_info') | map('default', {}))) }}"
 _sso_left_out: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) | sort }}"
 _sso_services: "{{ ansible_play_batch | map('extract', hostvars, '__sso_service') }}"
 # A new environment has no signer yet. Its first master secret signs the enrolments.

@@ -43,14 +43,11 @@ def test_programs_of_sbin_have_their_full_path() -> None:
 
 
 def test_no_task_depends_on_a_connection_variable() -> None:
-    """The user's `-e` would win. The actions _on_control_node and _with_python need no variable."""
+    """The user's `-e` would win. An action needs no variable."""
     names = {"ansible_become", "ansible_connection", "ansible_python_interpreter", "ansible_remote_tmp"}
     assert [task["name"] for task in read_tasks("*") if names & task.get("vars", {}).keys() or "localhost" in str(task.get("delegate_to"))] == []
 
 
 def test_the_control_node_needs_no_program_of_linux() -> None:
-    """Many control nodes run macOS. So a command there must be Python, or the user's own program."""
-    calls = [task["holdfast.sso._on_control_node"] for task in read_tasks("*") if "holdfast.sso._on_control_node" in task]
-    commands = [str(call["args"]["argv"]) for call in calls if call["module"] == "ansible.builtin.command"]
-    assert commands and [each for each in commands if not each.lstrip("['").startswith("{{")] == []
+    """Many control nodes run macOS."""
     assert [task["name"] for task in read_tasks("*") if "ansible.builtin.pipe" in str(task)] == []

@@ -19,7 +19,7 @@ from ansible_collections.holdfast.sso.tests.unit.support.fast_yaml import parse_
 
 ROLES = pathlib.Path(__file__).resolve().parents[3] / "roles"
 # These actions run only on the control node.
-LOCAL = {"_on_control_node", "_report", "_require_lockstep"}
+LOCAL = {"_report"}
 LOCAL |= {"assert", "debug", "fail", "include_role", "include_tasks", "import_role", "import_tasks", "meta", "_refuse", "set_fact"}
 LOCAL |= {
     path.stem for path in (ROLES.parent / "plugins" / "action").glob("*.py") if re.search(r"\((ControlNode|Deciding)Action", path.read_text(encoding="utf-8"))

@@ -59,16 +59,3 @@ def test_role_refuses_in_its_first_task_if_the_hosts_do_not_run_together(tmp_pat
 def test_report_is_shown_once(tmp_path: pathlib.Path, shows_ok_hosts: str) -> None:
     code, printed = run(tmp_path, [play({"holdfast.sso._report": {"msg": "master m1\nepoch 7"}})], ANSIBLE_DISPLAY_OK_HOSTS=shows_ok_hosts)
     assert (code, [line.strip(' "') for line in printed.splitlines() if "epoch 7" in line]) == (0, ["epoch 7"]), printed
-
-
-def test_extra_variables_do_not_reach_a_task_on_the_control_node(tmp_path: pathlib.Path) -> None:
-    task = {"holdfast.sso._on_control_node": {"module": "ansible.builtin.copy", "args": {"content": "here", "dest": f"{tmp_path}/made"}}}
-    extra = "ansible_connection=ssh ansible_become=true ansible_become_exe=/bin/false ansible_python_interpreter=/bin/false ansible_remote_tmp=/proc/none"
-    code, printed = run(tmp_path, [play(task)], "-e", extra)
-    assert code == 0 and (tmp_path / "made").read_text() == "here", printed
-
-
-def test_extra_variables_do_not_replace_the_python_that_a_task_needs(tmp_path: pathlib.Path) -> None:
-    task = {"holdfast.sso._with_python": {"python": sys.executable, "module": "ansible.builtin.ping", "args": {}}}
-    code, printed = run(tmp_path, [play(task)], "-e", "ansible_connection=local ansible_python_interpreter=/bin/false")
-    assert code == 0, printed

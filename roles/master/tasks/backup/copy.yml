@@ -18,22 +18,19 @@
       when: not (__sso_copy_directory.stat.isdir | default(false) if _sso_copy.host is defined else _sso_copy.directory is directory)
 
     - name: Copy the backup and its description to a host
-      ansible.builtin.copy: &copy
+      ansible.builtin.copy:
         src: "{{ item }}"
         dest: "{{ _sso_copy.directory }}/{{ item | basename }}"
         mode: "0600"
         backup: true  # an altered copy may be another backup
       diff: false
       loop: &files ["{{ _sso_kept_backup }}", "{{ _sso_kept_backup }}.about.json"]
-      loop_control: &label
+      loop_control:
         label: "{{ item | basename }}"
       when: _sso_copy.host is defined
 
     - name: Copy the backup and its description on the control node
-      holdfast.sso._on_control_node:
-        module: ansible.builtin.copy
-        args: *copy
-      diff: false
-      loop: *files
-      loop_control: *label
+      holdfast.sso._backup_copy:
+        files: *files
+        directory: "{{ _sso_copy.directory }}"
       when: _sso_copy.host is not defined

@@ -22,12 +22,5 @@
   failed_when: false  # the report says what is done already
 
 - name: Report, and fail if a place has no snapshot for the new passphrase
-  holdfast.sso._report:
-    msg: >-
-      {{ '_master.passphrase_report.describe_change' | holdfast.sso._decide(
-           passphrase_file=_sso_backup_passphrase_file, backup=__sso_fetched.path, history=__sso_fetched.history,
-           snapshots=__sso_snapshots.results | map(attribute='stdout', default=''), standbys=__sso_master_plan.all_standbys,
-           key_copies=__sso_snapshot_key_copies.results | default([])) }}
-    heading: the passphrase is changed, but not every place has a snapshot that opens with it. See `ssoctl snapshot status` on the master
-    errors: "{{ '_master.passphrase_report.snapshot_errors' | holdfast.sso._decide(results=__sso_snapshots.results) }}"
+  holdfast.sso._passphrase_report:
   run_once: true

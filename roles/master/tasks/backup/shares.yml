@@ -27,18 +27,10 @@
         _sso_shares_name: "{{ (__sso_shares.stdout | from_json).identity[:8] }}"
 
     - name: Copy them to the control node
-      ansible.builtin.fetch:
+      holdfast.sso._fetch:
         src: "{{ _sso_shares_on_host }}/{{ item }}"
         dest: "{{ _sso_backup_dir }}/{{ 'escrow-' ~ _sso_shares_name ~ '.json' if item == 'escrow.json' else 'shares-' ~ _sso_shares_name ~ '/' ~ item }}"
-        flat: true
       loop: "{{ _sso_backup_shares.holders.keys() | map('regex_replace', '$', '.age') | list + ['escrow.json'] }}"
-
-    - name: Write them to the disk of the control node
-      holdfast.sso._on_control_node:
-        module: ansible.builtin.command
-        args:
-          argv: ["{{ ansible_playbook_python }}", -c, "import os; os.sync()"]
-      changed_when: false
   always:
     - name: Remove them from the host
       ansible.builtin.file:
@@ -47,9 +39,11 @@
       changed_when: false
 
 - name: Explain what to do with the shares
-  holdfast.sso._report:
-    msg:
-      - "SHARES WERE MADE: {{ _sso_backup_dir }}/shares-{{ _sso_shares_name }} on this control node."
-      - "{{ _sso_backup_shares.threshold }} of them open every backup from now on. Give each holder the file with their name, and delete it here."
+  holdfast.sso._refuse:
+    reasons: []
+    warnings:
+      - >-
+        SHARES WERE MADE: {{ _sso_backup_dir }}/shares-{{ _sso_shares_name }} on this control node.
+        {{ _sso_backup_shares.threshold }} of them open every backup from now on. Give each holder the file with their name, and delete it here.
   run_once: true
   when: not ansible_check_mode

@@ -2,36 +2,28 @@
 # Runs on the removed server. It deletes everything that the server needs to act as a part of the environment. The audit log, the backups
 # and the snapshots in the directories of sso_snapshot_places are kept.
 - name: Check whether this host can be wiped, and whether it has deliveries
-  ansible.builtin.command:
-    argv: [find, "{{ _sso_delivery_unit | dirname }}", -maxdepth, "1", -name, "{{ _sso_delivery_unit | basename }}"]
-  ignore_unreachable: true
-  ignore_errors: true  # otherwise a dead host would end the play
-  changed_when: false
-  check_mode: false
-  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
+  holdfast.sso.host_state:
+    read:
+      listed: ["{{ _sso_unit }}", "{{ _sso_delivery_unit }}"]
+    may_be_down: true
+  failed_when: false  # the report names a host that was not wiped
   register: __sso_wipe
 
 - name: Wipe the server
-  when: not (__sso_wipe.unreachable | default(false)) and __sso_wipe is not failed
+  when: __sso_wipe.host.files is defined
   block:
-    - name: Check whether ssod is installed
-      ansible.builtin.stat:
-        path: /etc/systemd/system/ssod.service
-        get_checksum: false
-      register: __sso_unit
-
     - name: Stop ssod, and disable it
       ansible.builtin.systemd_service:
         name: ssod.service
         state: stopped
         enabled: false
-      when: __sso_unit.stat.exists
+      when: _sso_unit in __sso_wipe.host.files
 
     - name: Remove the service for deliveries
       ansible.builtin.include_role:
         name: holdfast.sso.client
         tasks_from: remove_service
-      when: __sso_wipe.stdout == _sso_delivery_unit
+      when: _sso_delivery_unit in __sso_wipe.host.files
 
     - name: Stop installing renewed certificates
       ansible.builtin.include_role:
@@ -65,7 +57,7 @@
         - "{{ _sso_etc }}"
         - /etc/ssoctl/client.toml
         - /etc/ssoctl/tls
-        - /etc/systemd/system/ssod.service
+        - "{{ _sso_unit }}"
         - "{{ _sso_sealing_dropin | dirname }}"
         - "{{ _sso_logrotate }}"
         - /run/ssod.started
@@ -78,4 +70,4 @@
     - name: Make systemd forget the unit
       ansible.builtin.systemd_service:
         daemon_reload: true
-      when: __sso_unit.stat.exists
+      when: _sso_unit in __sso_wipe.host.files

@@ -8,22 +8,16 @@
   failed_when: false  # one server is enough
 
 - name: Choose the server that checks the rows
-  ansible.builtin.set_fact:
-    _sso_adopting_server: "{{ '_model.signers.choose_signer' | holdfast.sso._decide(servers=ansible_play_hosts, hostvars=hostvars) }}"
+  holdfast.sso._signer:
   run_once: true
-
-- name: Refuse to go on without a server that can sign
-  holdfast.sso._refuse:
-    reasons: "no rights were adopted: no server of this run has the master secret and reaches the SSO database. Run this again when one does"
-  run_once: true
-  when: _sso_adopting_server == ''
+  register: __sso_signer
 
 - name: Adopt the rows that are not signed, or only list them
   holdfast.sso.rights_adoption:
     servers: "{{ groups['sso_servers'] }}"
-    caller: "{{ hostvars[_sso_adopting_server].sso_operator | default(sso_operator) }}"
+    caller: "{{ hostvars[__sso_signer.server].sso_operator | default(sso_operator) }}"
   become: true
-  delegate_to: "{{ _sso_adopting_server }}"
+  delegate_to: "{{ __sso_signer.server }}"
   run_once: true
   check_mode: "{{ ansible_check_mode or not sso_adopt_rights | bool }}"
   diff: false  # the next task shows the rows

@@ -7,7 +7,6 @@
   become: true
   ignore_unreachable: true
   ignore_errors: true  # servers that do not answer are named, and later tasks leave them out
-  timeout: "{{ '_ansible.login.task_timeout' | holdfast.sso._decide(host=inventory_hostname, hostvars=hostvars) }}"
   register: __sso_info
   vars:
     _sso_host_is: >-
@@ -15,8 +14,6 @@
          else 'optional' }}
 
 - name: Decide which server receives the changes
-  ansible.builtin.set_fact:
-    _sso_summary: >-
-      {{ '_model.servers.environment_summary' | holdfast.sso._decide(infos=_sso_infos, removed=sso_removed_server | default('', true),
-           added=sso_new_server | default('', true)) }}
+  holdfast.sso._server_summary:
   run_once: true
+  register: _sso_summary

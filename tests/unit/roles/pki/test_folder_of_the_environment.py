@@ -15,6 +15,7 @@ import subprocess
 import sys
 
 import pytest
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.environment_id import recovery_folder_errors
 from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
 
@@ -91,13 +92,11 @@ def test_shared_folder_stops_no_incident(folder: Folder, playbook: str) -> None:
     assert code == 0 and "SHARED FOLDER" in printed
 
 
-@pytest.mark.parametrize(("environment_id", "code"), [("production", 2), ("staging", 0)])
-def test_recovery_needs_an_empty_folder_or_its_own(folder: Folder, environment_id: str, code: int) -> None:
+@pytest.mark.parametrize(("environment_id", "is_refused"), [("production", True), ("staging", False)])
+def test_recovery_needs_an_empty_folder_or_its_own(folder: Folder, environment_id: str, is_refused: bool) -> None:
     folder.add_backup("staging", is_on_server=False)
-    arguments = f"backup_dir='{folder.passphrase.parent}', environment_id='{environment_id}'"
-    reasons = f"{{{{ '_folder.environment_id.recovery_folder_errors' | holdfast.sso._decide({arguments}) }}}}"
-    result, printed = folder.run_task({"holdfast.sso._refuse": {"reasons": reasons}})
-    assert (result, "belongs to staging" in printed) == (code, code == 2)
+    errors = recovery_folder_errors(backup_dir=str(folder.passphrase.parent), environment_id=environment_id)
+    assert ["belongs to staging" in each for each in errors] == [True] * is_refused
 
 
 @pytest.mark.parametrize(

@@ -10,9 +10,12 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks import environment as checks
 
-environment_errors = find_function("_checks.environment.environment_errors")
+
+def environment_errors(*fields: t.Any, **named: t.Any) -> list[str]:
+    return checks.environment_errors(checks.EnvironmentPreflight(*fields, **named))
+
 
 Arguments = dict[str, t.Any]
 

@@ -11,10 +11,13 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import rollover
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.rollover import ca_step_is_due
 
-ca_step_errors = find_function("_pki.rollover.ca_step_errors")
+
+def ca_step_errors(*fields: t.Any, **named: t.Any) -> list[str]:
+    return rollover.ca_step_errors(rollover.CaRolloverStep(*fields, **named))
+
 
 GROUPS = {"sso_servers": ["m1", "s1"]}
 OLD_CERTIFICATE = {"authorities": ["a1"], "issuer": "a1"}

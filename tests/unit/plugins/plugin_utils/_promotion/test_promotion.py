@@ -9,8 +9,8 @@ from __future__ import annotations
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.filter._decide import find_function
-from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.failover import master_is_active
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.failover import FailoverPreflight, failover_plan, master_is_active
+from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.checks import PromotionPreflight, promotion_errors
 
 from ssod.core.ha.eligibility import PLAIN_SERVER_MESSAGE
 
@@ -44,7 +44,7 @@ def server_info(
 
 
 def promote(info: dict[str, t.Any], host: str = "m2", **arguments: t.Any) -> list[str]:
-    return find_function("_promotion.checks.promotion_errors")(host, info=info, **{"groups": GROUPS, **arguments})
+    return promotion_errors(PromotionPreflight(host, info=info, **{"groups": GROUPS, **arguments}))
 
 
 def plain(**changes: t.Any) -> dict[str, t.Any]:
@@ -118,7 +118,7 @@ def candidates(**reasons: str) -> dict[str, t.Any]:
 
 
 def failover(info: dict[str, t.Any], topology: str = "standby_promotion", **arguments: t.Any) -> dict[str, list[str]]:
-    return find_function("_checks.failover.failover_plan")(info, GROUPS, topology, **{"mode": "promote", **arguments})
+    return failover_plan(FailoverPreflight(info, GROUPS, topology, **{"mode": "promote", **arguments}))
 
 
 STEPPED_DOWN = server_info(master=None, **candidates())
