@@ -25,8 +25,8 @@ USED = {*re.findall(rf"\b{NAME}", DEFINITION.sub("", PLAYS)), *re.findall(rf"""[
 def test_every_variable_that_is_read_is_set() -> None:
     """A plugin may take a missing variable for an answer, such as "this server needs no restart"."""
     assert {"_sso_plan", "_sso_host"} <= USED
-    assert USED - SET_BY_PLAYS - SET_BY_PLUGINS == set()
+    assert set() == USED - SET_BY_PLAYS - SET_BY_PLUGINS
 
 
 def test_every_variable_that_is_set_is_read() -> None:
-    assert (SET_BY_PLAYS | SET_BY_PLUGINS) - USED == set()
+    assert set() == (SET_BY_PLAYS | SET_BY_PLUGINS) - USED

@@ -16,7 +16,7 @@ from urllib.parse import quote
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._store import password as _password
-from ansible_collections.holdfast.sso.tests.unit.plugins.action.test_ca_action import signing_request
+from ansible_collections.holdfast.sso.tests.unit.plugins.plugin_utils._pki.test_ca import signing_request
 
 VALUE = 'it\'s 4 "Xq9" ü/Zr7Kw2mB'
 
@@ -109,7 +109,7 @@ def test_host_with_the_right_counts_whatever_the_inventory_has(tmp_path: Path, c
     for name in copies.split():
         key, now = ca.generate_private_key_pem(), datetime.datetime.now(datetime.UTC)
         authority = ca.load_ca(ca.create_ca_certificate(key, "e", 100, now), key)
-        certificate = ca.issue_certificate(authority, signing_request().encode(), ca.client_host_spec(name, None), now)
+        certificate = ca.issue_certificate(authority, signing_request(), ca.client_host_spec(name, None), now)
         (tmp_path / f"issued/{name}.pem").write_text(ca.certificate_to_pem(certificate))
     groups = {"sso_servers": ["m1"], "sso_clients": ["Web1", "web2"], "all": ["m1", "Web1", "web2"]}
     principals = ["group:a", *(f"certificate:{each}" for each in ("web1", "web3", "alice"))]
