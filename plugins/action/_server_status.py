@@ -35,4 +35,4 @@ class ActionModule(HostAction):
         if (deliveries := variables.get("__sso_client_deliveries", {})).get("reachable") is False:
             return dict(deliveries)
         early = variables.get("__sso_early_status", {})
-        return {} if early.get("skipped") else dict(early)
+        return dict(early) if "server" in early else {}

@@ -102,7 +102,8 @@ class HostAction(FirstContactAction):
         return {name: self.variables["hostvars"][name].get("__sso_info") or {} for name in names}
 
     def operator_of(self, host: str) -> str:
-        return str(self.variables["hostvars"][host].get("sso_operator") or self.variable("sso_operator"))
+        """A task outside a role lacks the role's default."""
+        return str(self.variables["hostvars"][host].get("sso_operator") or self.variable("sso_operator", "root"))
 
     def call(self, module: str, *, check_mode: bool | None = None, **arguments: t.Any) -> Result:
         """Run a module of this collection as the host's operator, and return its result, also if it has failed."""
