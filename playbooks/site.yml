@@ -95,8 +95,10 @@
   vars_files: vars/connection.yml
   tasks:
     - name: Give the environment its master
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: holdfast.sso.master
+        public: false
+        rolespec_validate: false  # its first task checks the variables
       run_once: true  # every task of this role runs only once
 
     - name: Read the state of the servers

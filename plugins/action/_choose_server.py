@@ -11,7 +11,9 @@ from __future__ import annotations
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import DecidingAction, Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import refuse_without_lockstep
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.role_specs import argument_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import server_to_ask
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 
 class ActionModule(DecidingAction):
@@ -20,6 +22,8 @@ class ActionModule(DecidingAction):
     def execute(self, options: Result) -> Result:
         if refused := refuse_without_lockstep(self, self.variables, allow_serial=options["allow_serial"]):
             return refused
+        if errors := argument_errors("master", "main", self.variables, self._templar.template):
+            return refusal(errors)
         hostvars = self.variables["hostvars"]
         running = [name for name in self.variables["ansible_play_hosts"] if not hostvars[name].get("_sso_install", {}).get("is_predicted")]
         if running:

@@ -17,9 +17,14 @@ Options:
 from __future__ import annotations
 
 import dataclasses
+import os
+import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import DecidingAction, Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.hosts import collect_problems
+from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.rclone import inspect_rclone_config
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.vault import AnsibleVault
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import Host
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
@@ -45,9 +50,17 @@ class ActionModule(DecidingAction):
         problems = collect_problems(hosts, self._list_reachable(hosts, options["running_servers"]), firewalls_are_open=options["firewalls_are_open"])
         for warning in [*problems.warnings, *(host.reason_to_stay_standby for host in hosts if is_whole and host.reason_to_stay_standby)]:
             self._display.warning(warning)
-        if errors := [*(list_refusals(run) if is_whole else ()), *problems.errors]:
+        if errors := [*([*list_refusals(run), *self._check_rclone(run)] if is_whole else ()), *problems.errors]:
             return refusal(errors, options["heading"])
         return dataclasses.asdict(plan_run(run))
+
+    def _check_rclone(self, run: Run) -> t.Iterator[str]:
+        files = ControlNodeFiles(AnsibleVault(self._loader))
+        for config in sorted({os.path.abspath(host.rclone_config) for host in run.servers if host.rclone_config}):
+            try:
+                yield from inspect_rclone_config(config, files.read(config)).errors
+            except ControlNodeFileError as error:
+                yield str(error)
 
     def _list_reachable(self, hosts: list[Host], running_servers: list[str] | None) -> list[str]:
         """In a play of only servers, the ports of the database must be open too. But a database cluster works although a member is down."""

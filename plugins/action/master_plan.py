@@ -10,6 +10,7 @@ import dataclasses
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.action._tls_files import make_script
+from ansible_collections.holdfast.sso.plugins.module_utils._ssod.layout import SNAPSHOT_KEY
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import ShellAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import backup_history
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import (
@@ -65,11 +66,13 @@ def _describe_servers(task_vars: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """The fields of MasterRun that come from earlier tasks."""
     hostvars = {name: task_vars["hostvars"][name] for name in task_vars["ansible_play_hosts_all"]}
     infos = {name: variables.get("__sso_info") or {} for name, variables in hostvars.items()}
+    is_settled = {name: variables.get("_sso_host", {}).get("is_settled") for name, variables in hostvars.items()}
     return {
         "silent": {name: info.get("msg", "") for name, info in infos.items() if "server" not in info},
         "attached": list_attached(infos=infos),
         "configured": [name for name in task_vars["ansible_play_hosts"] if hostvars[name].get("_sso_install")],
         "backup_files": [(info.get("environment") or {}).get("backup_file") for info in infos.values()],
+        "snapshot_keys": {name: info["host"]["files"].get(SNAPSHOT_KEY) for name, info in infos.items() if is_settled[name] and "host" in info},
     }
 
 

@@ -133,7 +133,7 @@ needs_shares:
   returned: success
   type: bool
 needs_snapshot_key_copies:
-  description: Whether there are standbys for the key for snapshots, or the master's own copy has wrong permissions.
+  description: Whether a standby may lack the master's key for snapshots, or the master's own copy has wrong permissions.
   returned: success
   type: bool
 recipients:

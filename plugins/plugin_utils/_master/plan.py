@@ -24,7 +24,7 @@ class MasterRun:
     """The run of a playbook. plugins/modules/master_plan.py describes most fields.
 
     `silent` servers have not answered, each with the reason. The role server has run on the `configured` ones. `attached` follow another
-    server. `backup_files` has what each server says of the recorded backup's file.
+    server. `backup_files` has what each server says of the recorded backup's file. `snapshot_keys` describes that file of each surveyed server.
     """
 
     purpose: str
@@ -42,6 +42,7 @@ class MasterRun:
     predicted_snapshots: bool | None = None
     check_mode: bool = False
     backup_files: t.Sequence[str] = ()
+    snapshot_keys: t.Mapping[str, Fields | None] = dataclasses.field(default_factory=dict)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -107,12 +108,16 @@ def plan_master(run: MasterRun, state: Fields, backup: BackupSettings, kept_back
         plan,
         needs_setup=plan.needs_secret,
         needs_backup=not is_kept or is_file_in_doubt or (wants_key and key["backup"] != recorded["sha256"]),
-        needs_snapshot_key_copies=bool(standbys) or (wants_key and key["has_wrong_permissions"]),
+        needs_snapshot_key_copies=not all(_have_same_snapshot_key(run, master, name) for name in standbys) or (wants_key and key["has_wrong_permissions"]),
         kept_backup=kept_backup,
         standbys=standbys,
         all_standbys=_enrolled_standbys(state),
         history_keepers=_history_keepers(run, state),
     )
+
+
+def _have_same_snapshot_key(run: MasterRun, master: str, standby: str) -> bool:
+    return {master, standby} <= run.snapshot_keys.keys() and run.snapshot_keys[master] == run.snapshot_keys[standby]
 
 
 def _is_left_out(run: MasterRun, host: str | None) -> bool:

@@ -66,7 +66,6 @@ class Plan:
     # A server has a release that delivers values which this one refuses.
     checks_deliveries: bool
     address_proofs: list[dict[str, t.Any]]
-    rclone_configs: list[str]
 
 
 def plan_run(run: Run) -> Plan:
@@ -80,7 +79,6 @@ def plan_run(run: Run) -> Plan:
         opens_firewalls=any(host.has_firewalld_zone for host in run.servers),
         checks_deliveries=is_lenient(builds=[host.found.get("current", "") for host in run.servers]),
         address_proofs=plan_proofs(hosts=run.hosts, groups=run.groups, database_variables=run.database_variables, is_restoring=run.restores_database),
-        rclone_configs=sorted({host.rclone_config for host in run.servers if host.rclone_config}),
     )
 
 

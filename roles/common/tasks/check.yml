@@ -31,9 +31,3 @@
 - name: Test each new address from the hosts that would use it
   ansible.builtin.include_tasks: addresses.yml
   when: _sso_plan.address_proofs is truthy
-
-- name: Refuse a configuration of rclone that lacks a file, or accepts any SFTP server
-  holdfast.sso._rclone_files:
-    config: "{{ item }}"
-  loop: "{{ _sso_plan.rclone_configs }}"
-  run_once: true

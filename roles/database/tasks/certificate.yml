@@ -1,7 +1,9 @@
 ---
 - name: Give PostgreSQL a certificate
-  ansible.builtin.include_role:
+  ansible.builtin.import_role:
     name: holdfast.sso.pki
+    public: false
+    rolespec_validate: false  # its task checks the variables
   vars:
     sso_certificate_directory: "{{ _sso_database_tls }}"
     sso_certificate_owner: postgres

@@ -35,7 +35,9 @@ _sso_kept_backup: "{{ __sso_master_plan.kept_backup }}"
 _sso_snapshot_key_takers: "{{ __sso_master_plan.standbys }}"
 _sso_history: "{{ __sso_master_plan.history }}"
 _sso_history_takers: "{{ __sso_master_plan.history_takers }}"
-_sso_has_copies: "{{ __sso_master_plan.needs_snapshot_key_copies or _sso_backup_copies | length > 0 }}"
+_sso_copies_snapshot_key: >-
+  {{ __sso_master_plan.needs_snapshot_key_copies or (__sso_made_snapshot_key | default({}) is changed and __sso_master_plan.standbys is truthy) }}
+_sso_has_copies: "{{ _sso_copies_snapshot_key or _sso_backup_copies | length > 0 }}"
 _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is defined else __sso_master_plan.recipients }}"
 
 # Short names for the results of other tasks. _sso_status is the answer of tasks/ask_one_server.yml.

@@ -20,7 +20,7 @@
 - name: Check that this server reaches the SSO database, and still the master
   holdfast.sso._ssod_service:
     state: working
-    needs_master: "{{ __sso_restarts is changed and __sso_service.is_attached }}"
+    needs_master: "{{ __sso_restarts | default({}) is changed and __sso_service.is_attached }}"
 
 - name: Remove old versions and sealing keys
   holdfast.sso._ssod_cleanup:

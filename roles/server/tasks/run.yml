@@ -21,17 +21,6 @@
     has_new_certificate: "{{ _sso_certificate.is_changed }}"
   register: __sso_service
 
-- name: Refuse to restart any server if one would lose its only keyring
-  holdfast.sso._refuse:
-    reasons: "{{ _sso_services | map(attribute='refusal') }}"
-  run_once: true
-
-- name: Restart outdated servers one at a time, the master last
-  holdfast.sso._ssod_service:
-    state: restarted  # switches the version, and waits until the server works as before
-  delegate_to: "{{ item }}"
-  loop: "{{ _sso_services | selectattr('needs_restart') | sort(attribute='restart_rank,name') | map(attribute='name') }}"
-  loop_control:
-    break_when: __sso_restarts is failed or __sso_restarts is unreachable
-  run_once: true
-  register: __sso_restarts
+- name: Restart the servers that run an old version or old settings
+  ansible.builtin.include_tasks: restart.yml
+  when: _sso_services | map(attribute='needs_restart') is any

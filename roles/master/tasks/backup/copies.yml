@@ -4,7 +4,7 @@
   # A standby must not stop a backup or a rotation. The next site.yml fails if it still lacks the key.
   ignore_errors: "{{ _sso_is_making_backup | default(false) }}"  # noqa: ignore-errors
   ignore_unreachable: "{{ _sso_is_making_backup | default(false) }}"
-  when: __sso_master_plan.needs_snapshot_key_copies
+  when: _sso_copies_snapshot_key
 
 # This also replaces copies that are missing or altered.
 - name: Copy the backup to another place

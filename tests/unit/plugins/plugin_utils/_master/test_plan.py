@@ -131,6 +131,19 @@ def test_the_key_for_snapshots_goes_to_the_standbys_that_run(run: Changes, stand
     assert (plan.standbys, plan.needs_snapshot_key_copies) == (standbys, bool(standbys))
 
 
+@pytest.mark.parametrize(
+    ("keys", "is_copied"),
+    [
+        ({"m1": {"sha256": "a"}, "m2": {"sha256": "a"}}, False),
+        ({"m1": {"sha256": "a"}, "m2": {"sha256": "b"}}, True),
+        ({"m1": {"sha256": "a"}, "m2": None}, True),
+        ({"m2": None}, True),
+    ],
+)
+def test_the_key_for_snapshots_is_copied_unless_the_survey_has_found_it(keys: Changes, is_copied: bool) -> None:
+    assert plan_master(dataclasses.replace(RUN, snapshot_keys=keys), state(), PASSPHRASE, KEPT).needs_snapshot_key_copies == is_copied
+
+
 def test_wrong_permissions_of_the_key_are_repaired_without_a_standby() -> None:
     assert plan_master(dataclasses.replace(RUN, **ONLY_M1), state(has_wrong_permissions=True), PASSPHRASE, KEPT).needs_snapshot_key_copies
 
