@@ -113,7 +113,10 @@ _model() { HOLDFAST_RESTORE_SEEDS=${HOLDFAST_RESTORE_SEEDS:-101-200} _pytest mod
 
 _ruff() { ruff check && ruff format --check --quiet; }
 
-_mypy() { (cd daemon && mypy) && mypy --strict --python-version 3.11 roles/database_cluster/files/sso_database; }
+_mypy() {
+  (cd daemon && mypy) && mypy --strict --python-version 3.11 roles/database_cluster/files/sso_database &&
+    MYPYPATH=collections mypy --explicit-package-bases --ignore-missing-imports --check-untyped-defs -p ansible_collections.holdfast.sso.plugins
+}
 
 _lint() {
   command -v shellcheck >/dev/null || die "shellcheck is missing. As root, run: apt-get install shellcheck"

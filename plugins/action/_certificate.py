@@ -175,8 +175,9 @@ class ActionModule(PkiAction):
         files = host.list_missing_files(progress.new_certificate)
         if files or (not needs_request and (timer or refused or not host.has_key)):
             self._run_module(files=files, refused_keys=[] if needs_request else refused, timer=timer)
-        if not self._task.check_mode:
-            progress.serial = f"{(load_certificates(progress.new_certificate.encode()) or [host.current])[0].serial_number:x}"
+        installed = next(iter(load_certificates(progress.new_certificate.encode())), host.current)
+        if installed and not self._task.check_mode:
+            progress.serial = f"{installed.serial_number:x}"
         progress.authorities = [certificate_fingerprint(each) for each in load_certificates(host.trusted.encode())]
 
     def _issue(self, host: HostCertificate, request: bytes) -> None:

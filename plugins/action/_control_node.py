@@ -57,7 +57,8 @@ class ActionModule(DecidingAction, PkiAction):
 
     def _collect_results(self) -> dict[str, Result]:
         """With --limit, all hosts of the run may be new, although the environment exists. Only then do the other hosts count."""
-        own, others = {}, {}
+        own: dict[str, Result] = {}
+        others: dict[str, Result] = {}
         for name in self.variables["ansible_play_hosts_all"]:
             registered = self.variables["hostvars"][name].get("__sso_trust") or {}
             own[name], *asked = registered.get("results") or [registered]

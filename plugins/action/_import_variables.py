@@ -99,7 +99,7 @@ class ActionModule(ControlNodeAction):
         readers = {}
         for get in (each.get for each in owners if each.get("sso_lookup_certificate")):
             paths = find_certificate_files(
-                get("sso_lookup_certificate"), get("sso_lookup_key"), get("sso_lookup_ca"), environment_variables(self._task_vars, get)
+                get("sso_lookup_certificate", ""), get("sso_lookup_key"), get("sso_lookup_ca"), environment_variables(self._task_vars, get)
             )
             if paths not in readers:
                 servers = get("sso_lookup_servers") or []

@@ -121,7 +121,11 @@ class ActionModule(ControlNodeAction):
             current = ca.issue_certificate(authority, ca.create_csr(new_key), spec, now)
         # Only this copy records the earlier key. Nobody could revoke that key after the copy is replaced.
         copy, earlier = program_copy(folder.directory, name), folder.read_program_copy(name)
-        if _has_other_valid_key(earlier, current, authority, now) and not self._ask_servers(certificate_key_hash(earlier), authority, spec, trusted)[0]:
+        if (
+            earlier
+            and _has_other_valid_key(earlier, current, authority, now)
+            and not self._ask_servers(certificate_key_hash(earlier), authority, spec, trusted)[0]
+        ):
             raise ca.CaError(
                 f"it has another key, which no server has confirmed as revoked. Revoke that with `ssoctl servers revoke` and the file {copy}, or bring"
                 f" its files back to {options['directory']}. For a second host or laptop, choose another name"
@@ -194,7 +198,7 @@ def _describe_next_steps(options: t.Mapping[str, t.Any], issued: t.Mapping[str, 
 
 def _has_other_valid_key(earlier: t.Any, new: t.Any, authority: ca.CertificateAuthority, now: datetime.datetime) -> bool:
     """A certificate of the previous CA ends with that CA."""
-    if earlier is None or certificate_key_hash(earlier) == certificate_key_hash(new):
+    if certificate_key_hash(earlier) == certificate_key_hash(new):
         return False
     return is_issued_by(earlier, authority.certificate) and certificate_expiry(earlier) > now
 

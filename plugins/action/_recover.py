@@ -195,7 +195,7 @@ class ActionModule(RecoveryAction):
     def give_secret(self) -> Result:
         """Runs on the first server. Returns the `master`, which can now sign the enrolments."""
         for _unused in poll(ACTIVATION_SECONDS, 1):
-            if environment := (info := self.ask("server_info")).get("environment"):
+            if environment := (info := self.ask("server_info")).get("environment") or {}:
                 break
         else:
             refuse([info.get("msg") or info["database"].get("detail") or "no detail"], f"{self.host} does not reach the recovered database")

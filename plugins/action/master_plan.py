@@ -82,7 +82,7 @@ class ActionModule(ShellAction):
         task_vars = task_vars or {}
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         try:
-            state = self._execute_module("holdfast.sso.master_state_info", {"caller": options["caller"]}, task_vars=task_vars)
+            state: dict[str, t.Any] = self._execute_module("holdfast.sso.master_state_info", {"caller": options["caller"]}, task_vars=task_vars)
         finally:
             self._remove_tmp_path(self._connection._shell.tmpdir)
         if state.get("failed"):
@@ -116,7 +116,7 @@ class ActionModule(ShellAction):
         if (plan.needs_secret or makes_backup) and (errors := lasting_errors([LastingFile("the backup of the master secret", options["backup_dir"])])):
             return refusal(errors)
         # The first play of a playbook has warned already, before this run could make a passphrase.
-        warnings = [*state.get("warnings", ()), *result["notes"], *([] if options["control_node"] else backup.warnings)]
+        warnings = [*state.get("warnings", ()), *result["notes"], *(backup.warnings if not options["control_node"] else ())]
         # The facts have the host's Python, if Ansible has just found it.
         return {"changed": False, "ansible_facts": state.get("ansible_facts", {}), "warnings": warnings, **result}
 

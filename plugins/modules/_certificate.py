@@ -255,7 +255,8 @@ def install_files(host: Host) -> Fields:
 
 def main() -> None:
     module = SsoModule(SPEC)
-    host, result = Host(module), {}
+    host = Host(module)
+    result: dict[str, t.Any] = {}
     with module.reporting_errors(lambda: {"changed": host.result["changed"]}):
         if not module.params["directory"]:
             host.update_timer()

@@ -71,8 +71,18 @@ SPEC: dict[str, t.Any] = {
 CONFIG_ACTS = {"read configuration": False, "read old version": False}
 CONFIG_ACTS.update(dict.fromkeys(("reveal configuration", "reveal old version", "change configuration", "stage value"), True))
 # These acts show values or keys that cannot be compared.
-OTHER_ACTS = ("decrypt", "encrypt", "look up credentials", "redeem ticket", "change mapping", "import store", "export store")
-OTHER_ACTS += ("backup secret", "restore secret", "disclose keyring")
+OTHER_ACTS = (
+    "decrypt",
+    "encrypt",
+    "look up credentials",
+    "redeem ticket",
+    "change mapping",
+    "import store",
+    "export store",
+    "backup secret",
+    "restore secret",
+    "disclose keyring",
+)
 CONFIG_SUBJECT = re.compile(r"([^/ ]+)/([^/ ]+)(?: version [0-9]+)?")
 
 
@@ -113,7 +123,7 @@ def describe_acts(api: SsodClient, summaries: t.Mapping[str, Fields]) -> t.Itera
         else:
             continue
         details.setdefault(key, []).append(f"  on {server}: {act['act']} {act['subject']}, {act['count']} in all, last at {format_time(act['last'])}")
-    judgements = {"/".join(key): judge_config(api, *key, seen[key[0]]) for key in details if key[1:]}
+    judgements = {"/".join(key): judge_config(api, key[0], key[1], seen[key[0]]) for key in details if key[1:]}
     for key, lines in sorted(details.items()):
         yield f"{'/'.join(key)}: {judgements['/'.join(key)].verdict if key[1:] else 'COUNTS AS CURRENT, because it cannot be compared'}"
         yield from lines

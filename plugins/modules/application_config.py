@@ -217,7 +217,7 @@ def find_application_config(configs: t.Iterable[t.Mapping[str, t.Any]], applicat
 
 def config_request_body(before: Fields, values: Fields, rules: Fields, params: Fields) -> Fields | None:
     """None if there is nothing to ask for. It has only the members that the task needs."""
-    others = {"generate": rules} if rules else {}
+    others: dict[str, t.Any] = {"generate": rules} if rules else {}
     if params["update"] == "on_create" and before["state"] == "present":
         return others or None
     if params["expires"]:

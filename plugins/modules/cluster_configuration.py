@@ -248,7 +248,7 @@ class PacemakerTools:
         """
         cib = ET.fromstring(self.run("cibadmin", "--query")[1])
         existing = {element.get("id") for element in cib.iterfind("configuration/resources//primitive")}
-        commands = [command for name in names if name not in existing for command in resource_cleanup_commands(cib.find("status"), name)]
+        commands = [command for name in names if name not in existing for command in resource_cleanup_commands(cib.findall("status")[0], name)]
         if not self._module.check_mode:
             for command in commands:
                 self.run(*command)
@@ -289,7 +289,7 @@ def configure_cluster(cluster: PacemakerTools, plan: t.Callable[[ET.Element], li
 
 def plan_cib_changes(cib: ET.Element, params: t.Mapping[str, t.Any]) -> list[CibChange]:
     """The changes that these options need in a cluster with this CIB."""
-    existing = cib.find("configuration")
+    existing = cib.findall("configuration")[0]
     desired = parse_desired_cib(params["xml"])
     if params["state"] == "absent":
         return plan_cib_removals(existing, desired)
@@ -312,7 +312,7 @@ def require_valid_cib_options(params: t.Mapping[str, t.Any]) -> None:
 
 def removed_resource_ids(params: t.Mapping[str, t.Any], changes: t.Sequence[CibChange]) -> list[str]:
     """The ids of the removed primitives, which the cluster may still remember."""
-    removed = [change.before for change in changes if change.action == "remove" and change.section == "resources"]
+    removed = [change.element for change in changes if change.action == "remove" and change.section == "resources"]
     if params["state"] == "absent" and not changes:
         # An earlier run may have removed these resources. If it was interrupted or did not wait, the cluster still remembers them.
         removed = parse_desired_cib(params["xml"]).findall("resources/*")

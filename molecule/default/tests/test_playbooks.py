@@ -27,6 +27,7 @@ def test_check_mode_predicts_no_change_on_a_converged_host(check_run: Run) -> No
 def test_site_runs_few_tasks_and_warns_of_nothing(check_run: Run) -> None:
     """Skipped tasks count too, if Ansible prints them. A count does not depend on the machine."""
     assert check_run.output.count("\nTASK [") <= 42
+    assert check_run.output.count("\nUsing module file ") <= 8
     assert "[WARNING]" not in check_run.output
 
 

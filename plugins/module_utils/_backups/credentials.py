@@ -66,7 +66,7 @@ def try_backup_credentials(module: SsoModule, attempt: t.Callable[[dict[str, str
     Earlier versions read some passphrase files differently, so an older backup may need another passphrase from the same file.
     """
     passphrase = _read_passphrase(module)
-    legacy_credentials = (
+    legacy_credentials: list[dict[str, str | list[str]]] = (
         [{"passphrase": _require_and_mask_credential(module, each, passphrase[1])} for each in legacy_passphrases(passphrase[0])] if passphrase else []
     )
     try:

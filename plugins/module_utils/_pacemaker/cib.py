@@ -55,9 +55,13 @@ class CibChange:
     after: ET.Element | None
 
     @property
+    def element(self) -> ET.Element:
+        """The new element, or the one that is removed."""
+        return next(each for each in (self.after, self.before) if each is not None)
+
+    @property
     def id(self) -> str:
-        element = self.before if self.after is None else self.after
-        return element.get("id", "")
+        return self.element.get("id", "")
 
     @property
     def action(self) -> str:
@@ -136,9 +140,9 @@ def plan_cib_updates(configuration: ET.Element, desired: ET.Element, properties:
     replaced = {id(part) for change in changes if change.before is not None for part in change.before.iter()}
     taken = {part.get("id"): part for part in configuration.iter() if id(part) not in replaced and part.tag not in CIB_REFERENCE_TAGS}
     for change in changes:
-        clashes = [name for name in ids_defined_in_element(change.after) if name in taken]
+        clashes = [name for name in ids_defined_in_element(change.element) if name in taken]
         errors += [
-            f"there is an existing resource of the same name: id {name} of {_describe_cib_element(change.after)} belongs to another {taken[name].tag} already"
+            f"there is an existing resource of the same name: id {name} of {_describe_cib_element(change.element)} belongs to another {taken[name].tag} already"
             for name in clashes
         ]
     if errors:
@@ -154,11 +158,15 @@ def with_pauses_of(existing: ET.Element, incoming: ET.Element) -> ET.Element:
     result = copy.deepcopy(incoming)
     for old in existing.iter():
         new = next((each for each in result.iter(old.tag) if each.get("id") == old.get("id")), None)
-        for old_set in old.findall("meta_attributes") if new is not None else ():
+        if new is None:
+            continue
+        for old_set in old.findall("meta_attributes"):
             named = {pair.get("name") for pair in new.iterfind("meta_attributes/nvpair")}
             pauses = [pair for pair in old_set if (pair.get("name"), pair.get("value", "").lower()) in CIB_PAUSES and pair.get("name") not in named]
+            if not pauses:
+                continue
             new_set = _find_child_by_id(new, old_set.get("id", ""))
-            if pauses and new_set is None:
+            if new_set is None:
                 new_set = ET.Element(old_set.tag, old_set.attrib)
                 new.insert(list(old).index(old_set), new_set)
             for pair in pauses:
@@ -177,8 +185,8 @@ def plan_cib_removals(configuration: ET.Element, desired: ET.Element) -> list[Ci
                 errors.append(f"{_describe_cib_element(existing)} is not {_describe_cib_element(incoming)}, so this task must not remove it")
             elif existing is not None:
                 changes.append(CibChange(desired_section.tag, existing, None))
-    removed_ids = {name for change in changes for name in ids_defined_in_element(change.before)}
-    removed = {id(part) for change in changes for part in change.before.iter()}
+    removed_ids = {name for change in changes for name in ids_defined_in_element(change.element)}
+    removed = {id(part) for change in changes for part in change.element.iter()}
     for section in configuration:
         for element in section:
             if id(element) in removed or not _referenced_cib_ids(element) & removed_ids:
@@ -234,7 +242,7 @@ def cib_with_changes(cib: ET.Element, changes: t.Iterable[CibChange]) -> ET.Elem
     new = copy.deepcopy(cib)
     new.set("epoch", str(int(new.get("epoch", "0")) + 1))
     new.set("num_updates", "0")
-    configuration = new.find("configuration")
+    configuration = new.findall("configuration")[0]
     for change in changes:
         section = configuration.find(change.section)
         if section is None:
@@ -242,7 +250,7 @@ def cib_with_changes(cib: ET.Element, changes: t.Iterable[CibChange]) -> ET.Elem
         parent = section if change.section != "crm_config" else _ensure_cluster_property_set(section)
         existing = _find_child_by_id(parent, change.id)
         if existing is None:
-            parent.append(change.after)
+            parent.append(change.element)
             continue
         index = list(parent).index(existing)
         parent.remove(existing)
@@ -255,7 +263,8 @@ def cib_with_changes(cib: ET.Element, changes: t.Iterable[CibChange]) -> ET.Elem
 
 def format_cib_diff(changes: t.Sequence[CibChange]) -> dict[str, str]:
     """The diff: the changed elements before and after, in the same form."""
-    before, after = [], []
+    before: list[str] = []
+    after: list[str] = []
     for section in dict.fromkeys(change.section for change in changes):
         section_changes = [change for change in changes if change.section == section]
         for lines, elements in (

@@ -64,7 +64,7 @@ def is_issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> 
     """Whether this authority has issued the certificate, by its name and key."""
     if certificate.issuer != authority.subject:
         return False
-    key = authority.public_key()
+    key: t.Any = authority.public_key()
     for scheme in _signature_schemes(key, certificate):
         try:
             key.verify(certificate.signature, certificate.tbs_certificate_bytes, *scheme)
@@ -77,7 +77,7 @@ def is_issued_by(certificate: x509.Certificate, authority: x509.Certificate) -> 
 def _signature_schemes(key: t.Any, certificate: x509.Certificate) -> list[tuple[t.Any, ...]]:
     """The methods with which a key of this type may have signed the certificate, as arguments for the key's `verify`."""
     if isinstance(key, ec.EllipticCurvePublicKey):
-        return [(ec.ECDSA(certificate.signature_hash_algorithm),)]
+        return [(ec.ECDSA(algorithm),)] if (algorithm := certificate.signature_hash_algorithm) else []
     if not isinstance(key, rsa.RSAPublicKey):  # Ed25519 and Ed448
         return [()]
     try:

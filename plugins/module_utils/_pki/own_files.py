@@ -26,7 +26,7 @@ def read_checked_files(paths: t.Mapping[str, str], requirements: t.Mapping[str, 
             unreadable.append(f"{path} cannot be read: {error.strerror}")
     errors = (
         unreadable
-        or certificate_errors(*files, CertificateRequirements(**requirements), datetime.datetime.now(datetime.timezone.utc))
+        or certificate_errors(files[0], files[1], files[2], CertificateRequirements(**requirements), datetime.datetime.now(datetime.timezone.utc))
         or openssl_verify_errors(files[0], files[2], requirements["usages"])
     )
     if errors:

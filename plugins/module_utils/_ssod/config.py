@@ -27,11 +27,11 @@ def differences(found: Fields, wanted: Fields) -> list[ManagedFile]:
     installation = Installation.from_fields(wanted.get("installation"))
     files = [
         ManagedFile(layout.SEALING_DROPIN, wanted["sealing"]),
-        ManagedFile(layout.LOGROTATE, wanted.get("logrotate")),
-        ManagedFile(installation.staged(layout.CONFIG), wanted.get("config"), CONFIG_PERMISSIONS),
+        ManagedFile(layout.LOGROTATE, wanted.get("logrotate") or ""),
+        ManagedFile(installation.staged(layout.CONFIG), wanted.get("config") or "", CONFIG_PERMISSIONS),
         ManagedFile(installation.staged(layout.UNIT), wanted["unit"]),
     ]
-    return [each for each in files if each.content is not None and each.differs(found["files"])]
+    return [each for each in files if each.content and each.differs(found["files"])]
 
 
 def try_config(module: SsoModule, installation: Installation, content: str) -> None:

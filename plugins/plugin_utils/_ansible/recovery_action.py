@@ -33,7 +33,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.snapshot_so
 
 SSOCTL = f"{layout.CURRENT}/bin/ssoctl"
 SCRATCH_SSOCTL = f"{scratch.PLACE}/ssod/current/bin/ssoctl"
-PLACE_OPTIONS = {"path": scratch.PLACE, "credentials": scratch.CREDENTIALS, "unit": scratch.UNIT}
+PLACE_OPTIONS: Result = {"path": scratch.PLACE, "credentials": scratch.CREDENTIALS, "unit": scratch.UNIT}
 MASTER_SECONDS = 120
 # The host removes these files by itself, even if the run was killed. rclone reads its files when it starts, so a download may take longer.
 OPENER_SECONDS, RCLONE_SECONDS = 180, 600

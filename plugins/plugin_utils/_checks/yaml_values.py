@@ -31,7 +31,7 @@ try:
 except ImportError:  # _find_value_origin warns
     Origin = None
 
-_YAML_PLAIN_SCALAR = re.compile(r"[^\s,\[\]{}#]*")
+_END_OF_PLAIN_SCALAR = re.compile(r"[\s,\[\]{}#]")
 _YAML_ANCHOR = re.compile(r"&([^\s,\[\]{}]+)\s+(?=[^\s\"'|>#&*])")
 # A comment that may be a part of the value, as in `password: abc #1`. Real comments have a space after the #, or are the mark
 # `#gitleaks:allow`, which a scanner for secrets reads. ssod has the same pattern in mapping_reader.py.
@@ -71,7 +71,7 @@ def text_variable_yaml_errors(name: str, value: t.Any, read: FileReader) -> list
         if isinstance(each, (bool, dict)) and not isinstance(value, dict):
             reason = "is read as a boolean by YAML" if isinstance(each, bool) else "is read as a dictionary by YAML, because of the space after its colon"
         else:
-            reason = _yaml_conversion_error(each, read) or _curly_quotes_error(each, read) or _ini_comment_error(each, read)
+            reason = _yaml_conversion_error(each, read) or _curly_quotes_error(each, read) or _ini_comment_error(each, read) or ""
         if isinstance(each, str) and has_invisible_character(each):
             reason = "has an invisible character, which may come from a web page: type it again"
         errors += [f"{label}{_format_value_location(each)} {reason}"] if reason else []
@@ -160,7 +160,7 @@ def _ini_inventory_line(value: t.Any, read: FileReader) -> str | None:
 def _yaml_conversion_error(value: t.Any, read: FileReader) -> str | None:
     """Why a number or a date is not the text that was written."""
     if isinstance(value, (int, float)):
-        sources = [_YAML_PLAIN_SCALAR.match(each)[0] for each in _value_source_texts(value, read) if _NUMBER_START_PATTERN.match(each)]
+        sources = [_END_OF_PLAIN_SCALAR.split(each)[0] for each in _value_source_texts(value, read) if _NUMBER_START_PATTERN.match(each)]
         if sources and str(value) not in sources:
             return "is read as a number by YAML, which changes it"
         return _ini_conversion_error(value, read)

@@ -133,7 +133,7 @@ def _living_member_errors(rebuild: Rebuild, survivors: t.Mapping[str, Host]) -> 
 
 def _data_errors(rebuild: Rebuild, hosts: t.Mapping[str, Host], survivors: t.Mapping[str, Host]) -> t.Iterator[str]:
     for survivor, old in survivors.items() if rebuild.runs_database else ():
-        directory = old.database.get("data")
+        directory = old.database.get("data", "")
         if not old.data.get(directory, {}).get("is_used"):
             yield f"{survivor} has no copy of the database: see docs/runbooks/database-lost.md"
             continue

@@ -163,7 +163,7 @@ def _refuse_if_ca_moved(files: ControlNodeFiles, path: str, environment: str) ->
         )
 
 
-def _parse_host_result(name: str, result: t.Mapping[str, t.Any], **flags: bool) -> ownership.HostTrust:
+def _parse_host_result(name: str, result: t.Mapping[str, t.Any], **flags: t.Any) -> ownership.HostTrust:
     if result.get("rc") != 0:
         return ownership.HostTrust(name, unreachable_reason=str(result.get("msg") or "it does not answer").strip(), **flags)
     return ownership.HostTrust.from_output(name, str(result["output"]), **flags)

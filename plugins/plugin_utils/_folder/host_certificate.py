@@ -82,17 +82,18 @@ class HostCertificate:
 
     def issue(self, request: bytes) -> x509.Certificate:
         new = ca.issue_certificate(self.folder.load_authority(self.folder.issuer), request, self._spec, utc_now())
-        host, key_file, has_same_key = self.service.host, self.service.path("server.key"), self._has_key_of(new)
+        host, key_file = self.service.host, self.service.path("server.key")
+        with_same_key = self.current if self._has_key_of(new) else None
         # PostgreSQL would accept a new certificate for a revoked key, because its list has only the earlier serial numbers.
-        serials = self.folder.list_serials(certificate_key_hash(new)) | ({self.current.serial_number} if has_same_key else set())
+        serials = self.folder.list_serials(certificate_key_hash(new)) | ({with_same_key.serial_number} if with_same_key else set())
         if serials & self.folder.list_revoked(self.folder.issuer):
             raise ca.CaError(
                 f"the key {key_file} on {host} was revoked with its server: take the host out of the inventory, or delete the key and run add_server.yml"
             )
         # A removal revokes a key. So removing the copy of a machine would also lock out the original.
-        if self.service.is_ssod and has_same_key and not ca.has_dns_name(self.current, host):
+        if self.service.is_ssod and with_same_key and not ca.has_dns_name(with_same_key, host):
             raise ca.CaError(
-                f"{host} has the key of another server, {self.current.subject.rfc4514_string()}, so it is a copy of that machine: delete {key_file}"
+                f"{host} has the key of another server, {with_same_key.subject.rfc4514_string()}, so it is a copy of that machine: delete {key_file}"
                 f" on {host}, and run this again"
             )
         self.folder.record_issued(new)

@@ -57,7 +57,7 @@ class HostTrust:
     is_first: bool = False  # a new environment starts on it, with its database or its first master
 
     @classmethod
-    def from_output(cls, name: str, output: str, **flags: bool) -> HostTrust:
+    def from_output(cls, name: str, output: str, **flags: t.Any) -> HostTrust:
         """Create a `HostTrust` from the output of tls_files on that host."""
         authorities = {path: load_certificates(file.content) for path, file in parse_host_files(output).items() if path.endswith("/ca.pem")}
         return cls(name, {path: each for path, each in authorities.items() if each}, **flags)
@@ -139,7 +139,7 @@ def _missing_file_errors(node: ControlNodePki) -> list[str]:
 def _foreign_ca_errors(node: ControlNodePki, foreign: t.Sequence[tuple[str, str, x509.Certificate]], is_ours: bool) -> list[str]:
     refusals = ["refused: a host belongs to an environment whose files this control node does not have"]
     for digest, authority in {certificate_fingerprint(authority): authority for _unused, _unused, authority in foreign}.items():
-        names, paths = (sorted({each[part] for each in foreign if certificate_fingerprint(each[2]) == digest}) for part in (0, 1))
+        names, paths = (sorted({str(each[part]) for each in foreign if certificate_fingerprint(each[2]) == digest}) for part in (0, 1))
         environment = environment_name_of_ca(authority) or "unknown"
         refusals.append(f"{', '.join(names)}: environment {environment}, according to the CA {common_name(authority.subject)!r} in {', '.join(paths)}")
         if digest in node.others:

@@ -118,7 +118,7 @@ def _find_mock_values(lookup: LookupBase, variables: t.Mapping[str, t.Any]) -> M
 def environment_variables(variables: t.Mapping[str, t.Any], fallback: t.Callable[[str], t.Any]) -> t.Callable[[str], t.Any]:
     """The variables as issue_certificate.yml has seen them: those of the first SSO server. Other hosts may be in another inventory."""
     servers = variables.get("groups", {}).get("sso_servers")
-    of_server = functools.cache(lambda: _find_hostvars(variables)[servers[0]] if servers else {})
+    of_server: t.Callable[[], t.Mapping[str, t.Any]] = functools.cache(lambda: _find_hostvars(variables)[servers[0]] if servers else {})
     return lambda name: of_server().get(name) or fallback(name)
 
 

@@ -142,7 +142,7 @@ def _ask_host(inventory: str) -> str | None:
     with tempfile.NamedTemporaryFile("w", suffix=".json", dir=C.DEFAULT_LOCAL_TMP) as file:
         print(inventory, file=file, flush=True)
         command = [sys.executable, "-m", "ansible", "adhoc", "all", "-i", file.name, "-e", "ansible_become=false", "-m", "raw", "-a", script]
-        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
+        streams: dict[str, t.Any] = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
         # Its own session has no terminal, so it cannot ask for a password.
         with subprocess.Popen(command, env=os.environ | PROBE_SETTINGS, text=True, start_new_session=True, **streams) as probe:  # noqa: S603
             try:

@@ -179,14 +179,15 @@ def has_delivered(*, result: Result, entry: str, version: int) -> bool:
 
 def judge_deliveries(*, results: t.Sequence[Result], entry: str, version: int) -> dict[str, list[str]]:
     """The `errors` and `warnings` from the last results of `ssoctl deliver status --json` after a change."""
-    errors, warnings = [], []
+    errors: list[str] = []
+    warnings: list[str] = []
     for result in results:
         host, status = result[HOST], _read_status(result)
         if status is None and not _has_no_deliveries(result):
             warnings.append(f"{host} was not seen to get the new value of {entry}: {_describe_silence(result)}")
         for each in _find_unfinished(status, entry, version) if status else ():
             line = f"{host}: {each['name']} is {each['state']}" + (f" ({each['detail']})" if each["detail"] else "")
-            (errors if each["state"] in LOCKED_OUT_STATES or each.get("units_down") or not status["is_running"] else warnings).append(line)
+            (errors if each["state"] in LOCKED_OUT_STATES or each.get("units_down") or not (status and status["is_running"]) else warnings).append(line)
     return {"errors": errors and [*errors, "Next: docs/runbooks/delivery-failed.md. Do not roll the value back: the target has it"], "warnings": warnings}
 
 
@@ -222,7 +223,7 @@ def hide_values(text: str, values: t.Iterable[str]) -> str:
 
 def describe_failure(*, task: str, result: Result, hidden: t.Iterable[str]) -> str:
     """What a user's task has reported. Its command and its standard output are left out."""
-    failed = [each for each in result.get("results") or () if isinstance(each, dict) and each.get("failed")] or [result]
+    failed: list[Result] = [each for each in result.get("results") or () if isinstance(each, dict) and each.get("failed")] or [result]
     parts = dict.fromkeys(str(each[name]) for each in failed for name in ("msg", "stderr") if each.get(name))
     return " ".join(hide_values(f"'{task}' failed: {' '.join(parts)}"[:MAX_MESSAGE_LENGTH], hidden).split())
 
