@@ -23,3 +23,6 @@ bugfixes:
   - >-
     A new sealing key is no longer bound to PCR 7 of a TPM2, as is the default since systemd 258. A routine update of Secure Boot's lists could
     stop the master and all standbys at their next boot. The upgrade frees the existing keys.
+  - >-
+    If the file with the sealing key was deleted while ``ssod`` ran, ``site.yml`` made a new key and restarted it. An only server then had no
+    keyring. The playbook now writes the key that is in use back.

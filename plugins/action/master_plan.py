@@ -110,13 +110,13 @@ class ActionModule(ShellAction):
         compared = self._compare_with_history(options, plan, state["environment"]["id"]) if has_backups else NO_HISTORY
         if compared.get("failed"):
             return compared
-        result = dataclasses.asdict(plan) | compared
+        result: dict[str, t.Any] = dataclasses.asdict(plan) | compared
         # Shares and the key for snapshots are made only together with a backup.
         makes_backup = result["needs_backup"] or run.purpose in ("rotate", "passphrase") or (run.purpose == "backup" and result["needs_shares"])
         if (plan.needs_secret or makes_backup) and (errors := lasting_errors([LastingFile("the backup of the master secret", options["backup_dir"])])):
             return refusal(errors)
         # The first play of a playbook has warned already, before this run could make a passphrase.
-        warnings = [*state.get("warnings", ()), *result["notes"], *(backup.warnings if not options["control_node"] else ())]
+        warnings = [*(state.get("warnings") or []), *result["notes"], *([] if options["control_node"] else backup.warnings)]
         # The facts have the host's Python, if Ansible has just found it.
         return {"changed": False, "ansible_facts": state.get("ansible_facts", {}), "warnings": warnings, **result}
 

@@ -52,6 +52,7 @@ EXAMPLES = r"""
 
 RETURN = r"""#"""
 
+import os
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
@@ -96,8 +97,11 @@ def main() -> None:
         due = sealing.differences(found, params)
         if "key" in due:
             changes.append({"prepared": f"make the key {files[0]}"})
+            # If somebody has deleted the file, systemd still has the key. With a new one, the next start could not open the keyring.
+            in_use = f"/run/credentials/ssod.service/{layout.sealing_key_name(params['provider'], params['with_key'])}"
+            source = ["--key-file", in_use] if os.path.exists(in_use) else []
             if not module.check_mode:
-                run_program(module, [installation.ssoctl, "sealing", "create", "--output", files[0], "--with-key", params["with_key"]])
+                run_program(module, [installation.ssoctl, "sealing", "create", "--output", files[0], "--with-key", params["with_key"], *source])
         if "token" in due:
             changes += prepare_token(module, installation, found)
         # The key stays the same, so the sealed copy still opens.

@@ -26,6 +26,15 @@ def test_drift_is_repaired(module: str, env: Environment) -> None:
     assert env.ssh(HOST, show) == before
 
 
+def test_deleted_sealing_key_comes_back_and_the_only_server_keeps_its_keyring(env: Environment) -> None:
+    show = "systemd-creds decrypt /etc/ssod/sealing-key.cred - | sha256sum"
+    before = env.ssh(HOST, show)
+    env.ssh(HOST, "rm /etc/ssod/sealing-key.cred")
+    env.run_playbook("site")
+    assert env.ssh(HOST, show) == before
+    env.wait_until_healthy()
+
+
 def test_old_schema_is_noticed(env: Environment) -> None:
     """Only the number goes back, so only check mode can run. The scenario upgrade migrates."""
     revision = env.ssh(HOST, f"{PSQL} 'SELECT version_num FROM alembic_version'").strip()

@@ -57,7 +57,12 @@ KeySourceOption = Annotated[SystemdCredsKeySource, typer.Option("--with-key", he
 
 
 @app.command()
-def create(context: typer.Context, output: OutputFile, with_key: KeySourceOption = SystemdCredsKeySource.AUTO) -> None:
+def create(
+    context: typer.Context,
+    output: OutputFile,
+    with_key: KeySourceOption = SystemdCredsKeySource.AUTO,
+    key_file: Annotated[Path | None, path_option("--key-file", "Encrypt the key in this file, instead of a new one.")] = None,
+) -> None:
     """Create a sealing key that only this host can decrypt. systemd-creds encrypts it, with the TPM2 if there is one. Needs
     root.
     """
@@ -66,8 +71,11 @@ def create(context: typer.Context, output: OutputFile, with_key: KeySourceOption
     check_output_path(output)
     if output.exists() or output.is_symlink():
         raise _sealing_key_exists_error(output)
+    key = key_file.read_bytes() if key_file else secrets.token_bytes(SEALING_KEY_BYTES)
+    if len(key) != SEALING_KEY_BYTES:
+        raise UsageError(f"{key_file} has {len(key)} bytes, but a sealing key has {SEALING_KEY_BYTES}")
     with get_session(context).steps.track(ChangeStep(f"sealing key {output} was made", f"ls -l {output}")):
-        _write_systemd_credential(program, name, with_key, secrets.token_bytes(SEALING_KEY_BYTES), output, _link_without_replacing)
+        _write_systemd_credential(program, name, with_key, key, output, _link_without_replacing)
     echo(f"sealing key {output} is made: only this host can open it")
 
 
