@@ -24,24 +24,35 @@ from support.hosts import PROJECT, TESTHOSTS, HostError
 from support.probes import Probes, running_probes
 from support.waiting import wait_for
 
-# The hosts of two shipped inventories, each with its groups.
+# The hosts of the shipped inventories, each with its groups.
 LAYOUTS = {
     "embedded": {"sso1": ["sso_servers"]},
-    "standby": {"m1": ["sso_master"], "m2": ["sso_standbys"], "db1": ["sso_database"], "web1": ["not_yet_a_client"]},
+    "standby": {"m1": ["sso_master"], "m2": ["sso_standbys"], "db1": ["sso_database"], "web1": ["spare"], "s1": ["spare"]},
+    "cluster": {"c1": ["sso_cluster"], "c2": ["sso_cluster"], "c3": ["sso_cluster"], "db1": ["sso_database"]},
 }
-CLIENTS = [f"web{number}" for number in range(1, 13)]
+LAYERS = {"sso_database": "postgresql", "sso_cluster": "pacemaker"}
+CLIENTS = [f"web{number}" for number in range(1, 21)]
 # How often a play repeats the task that it measures.
 TASKS = 3
+NO_SLOWER = Limit(below=1)
 # The figures that `measure` compares. A limit for seconds is one for the ratio to the previous release.
 TARGETS = {
-    ("a standby's promotion", "tasks"): Limit(below=21),
-    ("a standby's promotion", "lines"): Limit(below=81),
-    ("a standby's promotion, until the first encryption", "s"): Limit(below=0.75),
-    ("a standby's promotion", "s"): Limit(below=0.65),
-    ("`status.yml` with the master off", "s"): Limit(below=0.7),
-    ("an unchanged `site.yml`", "tasks"): Limit(below=46),
-    ("an unchanged `site.yml`", "s"): Limit(below=0.8),
-    ("a first `site.yml`", "s"): Limit(below=0.8),
+    ("a standby's promotion", "tasks"): Limit(below=11),
+    ("a standby's promotion", "lines"): Limit(below=51),
+    ("a standby's promotion, until the first encryption", "s"): NO_SLOWER,
+    ("a standby's promotion", "s"): NO_SLOWER,
+    ("`status.yml` with the master off", "s"): NO_SLOWER,
+    ("an unchanged `site.yml`", "tasks"): Limit(below=31),
+    ("an unchanged `site.yml`", "s"): Limit(below=0.5),
+    ("a first `site.yml`", "tasks"): Limit(below=56),
+    ("a first `site.yml`", "s"): Limit(below=0.6),
+    ("`rotate_secret.yml`", "s"): NO_SLOWER,
+    ("`backup_secret.yml`", "s"): NO_SLOWER,
+    ("`drill.yml`", "s"): NO_SLOWER,
+    ("`add_server.yml`", "s"): NO_SLOWER,
+    ("`recover.yml` for one host", "tasks"): Limit(below=71),
+    ("`recover.yml` for one host", "s"): NO_SLOWER,
+    ("an unchanged cluster", "s"): NO_SLOWER,
     ("a client's disk", "MB"): Limit(below=61),
 }
 Samples = dict[tuple[str, str], list[float]]
@@ -53,11 +64,11 @@ def environment(
 ) -> Iterator[Environment]:
     """Create empty hosts, and remove them at the end."""
     hosts = [
-        {"name": host, "release": "trixie", "groups": groups, "layers": ["postgresql"] if "sso_database" in groups else []}
+        {"name": host, "release": "trixie", "groups": groups, "layers": [LAYERS[each] for each in groups if each in LAYERS]}
         for host, groups in (LAYOUTS[layout] | {each: ["sso_clients"] for each in clients}).items()
     ]
     spec, empty_config = root / "hosts.json", root / "ansible.cfg"
-    spec.write_text(json.dumps({"hosts": hosts}))
+    spec.write_text(json.dumps({"hosts": hosts, "redfish": layout == "cluster"}))
     empty_config.touch()
     try:
         subprocess.run([str(TESTHOSTS), "up", name, "--spec", str(spec)], check=True, stdout=subprocess.DEVNULL)
@@ -65,7 +76,8 @@ def environment(
         found = Environment(name, groups, PROJECT / "tests/hosts/inventory/hosts.yml", config=empty_config)
         found.collections = release.collections
         # Each environment begins with empty caches. Ansible has bytecode, as after `pip install`.
-        variables = {"all": {"vars": {"sso_wheelhouse": str(root / name / "wheelhouse")}}}
+        topology = {"sso_topology": "cluster"} if layout == "cluster" else {}
+        variables = {"all": {"vars": {"sso_wheelhouse": str(root / name / "wheelhouse")} | topology}}
         (own := found.state / "wheelhouse.json").write_text(json.dumps(variables))
         found.inventories.append(own)
         found.environ |= {
@@ -114,6 +126,45 @@ def measure_client_disk(found: Environment) -> float:
     return int(found.ssh("web1", "du -sm /opt/ssod").split()[0])
 
 
+def add_server(found: Environment) -> Run:
+    (inventory := found.state / "server.json").write_text(json.dumps({"sso_servers": {"hosts": {"s1": None}}}))
+    found.inventories.append(inventory)
+    return run_anew(found, "add_server", "-e", "sso_new_server=s1")
+
+
+def measure_recovery(release: releases.Release, root: Path, samples: Samples) -> None:
+    """Each environment has one host. The second one is empty, and gets the files of the first."""
+    with (
+        environment("benchmark-lost", "embedded", release, root) as lost,
+        environment("benchmark-new", "embedded", release, root) as new,
+    ):
+        lost.run_playbook("site")
+        lost.run_playbook("backup_environment")
+        backups = lost.state / "control/backup"
+        dump = max(backups.rglob("database.sqlite"))
+        variables = {
+            "sso_recover_dump": str(dump),
+            "sso_recover_secret": str(dump.with_name("secret.age")),
+            "sso_backup_passphrase_file": str(backups / "passphrase"),
+            "sso_wheelhouse": str(root / lost.name / "wheelhouse"),
+        }
+        record(samples, "`recover.yml` for one host", run_anew(new, "recover", "-e", json.dumps(variables)))
+
+
+def repeat_site(found: Environment, *arguments: str) -> Run:
+    run = run_anew(found, "site", *arguments)
+    if run.changed:
+        raise HostError(f"a repeated run has changed something: {run.changes}")
+    return run
+
+
+def measure_cluster(release: releases.Release, root: Path, samples: Samples, rounds: int) -> None:
+    with environment("benchmark-cluster", "cluster", release, root) as found:
+        found.run_playbook("site")
+        for _ in range(rounds):
+            record(samples, "an unchanged cluster", repeat_site(found))
+
+
 def measure(earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
     """Both releases take turns, so that a change of the machine's load affects both."""
     ours: Samples = defaultdict(list)
@@ -129,18 +180,25 @@ def measure(earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
             subprocess.run(["rm", "-r", str(root / found.name)], check=True)
             record(samples, "a first `site.yml`", run_anew(found, "site"))
         for found, samples in both * rounds:
-            run = run_anew(found, "site")
-            if run.changed:
-                raise HostError(f"a repeated run has changed something: {run.changes}")
-            record(samples, "an unchanged `site.yml`", run)
+            record(samples, "an unchanged `site.yml`", repeat_site(found))
+        for playbook in ("rotate_secret", "backup_secret", "drill"):
+            log(f"{playbook}.yml")
+            for found, samples in both * rounds:
+                found.ssh("m1", "ssoctl snapshot create")  # the drill opens the newest one
+                record(samples, f"`{playbook}.yml`", run_anew(found, playbook))
         log("status.yml and promote_master.yml")
         for found, samples in both * rounds:
             found.install_tools()
             with running_probes(found, ["m2"], period=0.05) as probes:
                 promote_after_power_cut(found, probes, samples)
-        log("a client")
+        log("add_server.yml, and a client")
         for found, samples in both:
+            record(samples, "`add_server.yml`", add_server(found))
             samples["a client's disk", "MB"].append(measure_client_disk(found))
+    for release, samples in ((releases.current(), ours), (earlier, theirs)):
+        log("recover.yml, and a cluster")
+        measure_recovery(release, root, samples)
+        measure_cluster(release, root, samples, rounds)
     return [compare(name, unit, ours[name, unit], theirs[name, unit], target) for (name, unit), target in TARGETS.items()]
 
 
@@ -175,12 +233,14 @@ def measure_clients(earlier: releases.Release, root: Path, rounds: int) -> list[
     (template := root / "app.j2").write_text("{{ inventory_hostname }} @sso(app/db/password)\n")
     with environment("benchmark-earlier", "embedded", earlier, root, CLIENTS) as found:
         earlier_first = make_clients(found, template)
+        earlier_again = [repeat_site(found, "--limit", "sso_clients").seconds for _ in range(rounds)]
     templates = [{"template": {"src": str(template), "dest": "/etc/app/rendered"}}] * TASKS
     deliveries = [{"holdfast.sso.delivery": {"template": str(template), "dest": "/etc/app/delivered"}}] * TASKS
     plays = [write_play(root / f"{number}.yml", tasks) for number, tasks in enumerate(([], templates, deliveries))]
     commands = [*((each,) for each in plays), ("site", "--limit", CLIENTS[0]), ("site", "--limit", "sso_clients")]
     with environment("benchmark-ours", "embedded", releases.current(), root, CLIENTS) as found:
         first = make_clients(found, template)
+        again = [repeat_site(found, "--limit", "sso_clients").seconds for _ in range(rounds)]
         _warm_up, *runs = ([found.run_playbook(*each) for each in commands] for _ in range(rounds + 1))
     if any(run.changed for each in runs for run in each):
         raise HostError("a repeated run has changed something")
@@ -190,7 +250,8 @@ def measure_clients(earlier: releases.Release, root: Path, rounds: int) -> list[
     return [
         compared_figure("an unchanged client", "s", client, "template", template_task, Limit(below=3)),
         compared_figure("an unchanged task delivery", "s", delivery_task, "template", template_task, Limit(below=1.5)),
-        compared_figure("a new client", "s", new, releases.PREVIOUS, earlier_new, Limit(below=1)),
+        compared_figure(f"{len(CLIENTS)} unchanged clients", "s", again, releases.PREVIOUS, earlier_again, NO_SLOWER),
+        compared_figure("a new client", "s", new, releases.PREVIOUS, earlier_new, NO_SLOWER),
     ]
 
 

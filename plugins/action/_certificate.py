@@ -12,8 +12,6 @@ It sets `_sso_certificate`. If that has a `question`, the host needs an answer o
   serial             The serial number of the certificate, as in ssod's status. Empty in check mode, and with your own CA.
   authorities        The SHA-256 of each trusted CA, as in ssod's status.
 
-With `sso_certificate_takes_crl`, it also sets `_sso_crl_content`, the list of revoked certificates. That is empty while there is none.
-
 Options:
   step  `start` usually does all the work. `ask` gives the question to one server, and `finish` goes on with the answers. `remove_timer` only
         stops the installation of renewed certificates.
@@ -82,7 +80,6 @@ class ActionModule(PkiAction):
             return self._execute_module(module_args={"timer": self.renewal.describe_removal()}, task_vars=self.variables)
         self.progress = Progress() if options["step"] == "start" else Progress(**self.variable("_sso_certificate"))
         self._result: Result = {}
-        self._variables: Result = {}
         try:
             if options["step"] == "ask":
                 self._result = self._ask_server()
@@ -90,7 +87,7 @@ class ActionModule(PkiAction):
                 self._converge()
         except _Stop as stop:
             self._result |= stop.result
-        self.register_host_variables({**self._variables, "_sso_certificate": dataclasses.asdict(self.progress)})
+        self.register_host_variables({"_sso_certificate": dataclasses.asdict(self.progress)})
         return self._result
 
     @functools.cached_property
@@ -104,8 +101,6 @@ class ActionModule(PkiAction):
     def _converge(self) -> None:
         if errors := self.check_variables("main") or certificate_name_errors([self.host]):
             raise _Stop(refusal(errors))
-        if self.service.takes_crl:
-            self._variables["_sso_crl_content"] = ""
         self.progress.lists_server_keys = not self.uses_ca or self.is_true("sso_ca_key_is_lost")
         if self.uses_ca:
             self._use_environment_ca()
@@ -127,8 +122,6 @@ class ActionModule(PkiAction):
             self._predict()
             return
         host = HostCertificate(self.folder, self.service, found, self.first_play.get("newer_cas"), self.first_play.get("newer_crl", ""))
-        if self.service.takes_crl:
-            self._variables["_sso_crl_content"] = host.crl
         if host.current is None:
             host.require_trusted_issuer()
         if self._task.check_mode and host.current is None and self.service.path("server.key") not in found:  # it may lack its Python, too

@@ -79,8 +79,8 @@ def test_other_version_activates_a_pending_value(env: Environment, writer: str, 
 
 def test_drill_on_the_old_server_uses_a_temporary_ssod_and_leaves_the_running_one_alone(env: Environment, previous: Release) -> None:
     env.ssh("m1", "ssoctl snapshot create")
-    drill = env.run_playbook("drill", "-e", "sso_drill_host=s1")
-    assert [text for text in ("GREEN", "Install ssod in the scratch place") if text not in drill.output] == []
+    drill = env.run_playbook("drill", "-e", "sso_drill_host=s1", "-vvv")
+    assert [text for text in ("GREEN", "/modules/_ssod_install.py") if text not in drill.output] == []
     assert env.server("s1")["version"] == previous.version
 
 

@@ -117,8 +117,8 @@ class DeliveryAction(ClientAction):
 
     def render_templates(self, deliveries: t.Iterable[Delivery]) -> dict[str, str]:
         """Render the Jinja of each delivery's template, and return the texts by `dest`."""
-        lookup = trust_as_template("lookup('ansible.builtin.template', _sso_entry.template, template_vars={'template_destpath': _sso_entry.dest})")
-        texts = {each["dest"]: self._templar.evaluate_expression(lookup, local_variables={"_sso_entry": each}) for each in deliveries if each["template"]}
+        lookup = trust_as_template("lookup('ansible.builtin.template', _holdfast_entry.template, template_vars={'template_destpath': _holdfast_entry.dest})")
+        texts = {each["dest"]: self._templar.evaluate_expression(lookup, local_variables={"_holdfast_entry": each}) for each in deliveries if each["template"]}
         return {dest: "" if text is None else str(text) for dest, text in texts.items()}
 
     def deliver_mock_values(self, deliveries: t.Sequence[Delivery], absent: t.Sequence[str]) -> Result | None:

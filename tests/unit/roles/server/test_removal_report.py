@@ -25,6 +25,7 @@ def report(remaining: list[str], *, is_admitted: bool = False) -> str:
         "sso_database_engine": "postgresql",
         "sso_rotate": False,
         "_sso_left_out": [],
+        "_sso_delivery_unit": "/etc/systemd/system/holdfast-deliver.service",
         "_sso_summary": {"enrolled": []},
         "__sso_removed": {"changed": True},
     }
