@@ -71,7 +71,7 @@
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: membership/removed
-      when: sso_rotate | bool  # the rotation may fail, and has its own report
+      when: sso_rotate | bool  # the rotation may fail before the last report
 
 - name: Rotate the master secret, because the removed server had it
   ansible.builtin.import_playbook: rotate_secret.yml
@@ -79,7 +79,7 @@
     _sso_follows_removal: true
   when: sso_rotate | bool
 
-- name: Report a removal without a rotation
+- name: Report the removal
   hosts: sso_servers
   strategy: linear
   gather_facts: false
@@ -88,7 +88,6 @@
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: membership/removed
-      when: not sso_rotate | bool
 
 - name: Show what you must know
   ansible.builtin.import_playbook: guard/last_lines.yml

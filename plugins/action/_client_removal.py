@@ -35,7 +35,7 @@ class ActionModule(ClientAction):
             return refusal(errors, "the removal was refused, and nothing was changed")
         hostvars = self.variables["hostvars"]
         on_host = hostvars[name].get("_sso_client", {}).get("certificate", "") if name in hostvars else ""
-        result = self.ask("_client_access", name=name, state="absent", known=removal.list_known_certificates(name, self.find_directories()["pki"], on_host))
+        result = self.call("_client_access", name=name, state="absent", known=removal.list_known_certificates(name, self.find_directories()["pki"], on_host))
         if "revoked" not in result:
             return result | {"failed": True}
         connected = [server for server, info in self.read_infos(summary["answering"]).items() if info.get("environment")]

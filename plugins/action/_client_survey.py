@@ -38,7 +38,7 @@ class ActionModule(DeliveryAction, HostStateAction):
             return dataclasses.asdict(Survey())
         survey = self._read(with_certificate=purpose == "removal")
         if purpose == "set_up" and survey.reachable:
-            return dataclasses.asdict(survey) | (self._refuse(survey) or self._lock(survey))
+            return self._refuse(survey) or dataclasses.asdict(survey) | self._lock(survey)
         if purpose == "renewal" and survey.msg:
             self._display.warning(f"the client {self.host} does not answer, and keeps its certificate and its CA. When it is back, run renew_certificates.yml")
             if survey.reachable:

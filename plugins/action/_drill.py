@@ -45,7 +45,10 @@ class ActionModule(RecoveryAction):
             refuse([f"{wanted} cannot be tested: {choice['reason']}" if wanted and not choice["source"] else ""])
         # The name of each directory is its date.
         pair = max(map(os.path.dirname, glob.glob(f"{glob.escape(pairs_dir)}/*/manifest.json")), default="")
-        secret = ([{}, *files.list_secret_backups(backup_dir)])[-1]
+        backups = files.list_secret_backups(backup_dir)
+        damaged = set(glob.glob(f"{glob.escape(backup_dir)}/*.age.about.json")) - {f"{each['path']}.about.json" for each in backups}
+        refuse(f"{path} is damaged, so no playbook finds its backup: put back the right version, or run backup_secret.yml" for path in sorted(damaged))
+        secret = [{}, *backups][-1]
         # A snapshot is nearly always newer, so a drill of only the newer one would never test a dump.
         tests_dump = wanted in ("", "none") and bool(pair or not choice["source"])
         if tests_dump and not (pair and secret):

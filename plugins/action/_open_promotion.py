@@ -10,6 +10,7 @@ The file `path` records the `text` of the question. One that is older than `lost
 from __future__ import annotations
 
 import os
+import string
 import subprocess
 import typing as t
 
@@ -35,15 +36,15 @@ class ActionModule(ControlNodeAction):
         if not is_open and not self._task.check_mode:
             # The record is last. So an interruption can cause a second message, but not a lost one.
             if options["notify"]:
-                notify(options["notify"], options["text"])
+                notify(options["notify"], options["text"], self.read_environment())
             files.write_private(options["path"], options["text"].encode())
         return show_report(self, options["text"]) | {"changed": not is_open}
 
 
-def notify(command: list[str], text: str) -> None:
-    words = [os.path.expanduser(os.path.expandvars(each)) for each in command]
+def notify(command: list[str], text: str, variables: dict[str, str]) -> None:
+    words = [os.path.expanduser(string.Template(each).safe_substitute(variables)) for each in command]
     try:
-        done = subprocess.run(words, input=text, capture_output=True, text=True, errors="replace", timeout=NOTIFY_SECONDS, check=False)  # noqa: S603
+        done = subprocess.run(words, env=variables, input=text, capture_output=True, text=True, errors="replace", timeout=NOTIFY_SECONDS, check=False)  # noqa: S603
     except (OSError, subprocess.TimeoutExpired) as error:
         raise AnsibleActionFail(f"nobody was notified, because sso_event_notify has failed: {getattr(error, 'strerror', 'it did not end')}") from None
     if done.returncode:

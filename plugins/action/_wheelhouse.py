@@ -21,7 +21,6 @@ Result:
 from __future__ import annotations
 
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -74,12 +73,8 @@ class ActionModule(ControlNodeAction):
 
     def _run_builder(self, python: str, *arguments: str) -> dict[str, t.Any]:
         command = [python, str(BUILDER), *arguments]
-        # The keyword `environment` may name a proxy or an index for pip.
-        environment: dict[str, t.Any] = {}
-        self._compute_environment_string(environment)
-        variables = {**os.environ, **{name: str(value) for name, value in environment.items()}}
         try:
-            done = subprocess.run(command, env=variables, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)  # noqa: S603
+            done = subprocess.run(command, env=self.read_environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)  # noqa: S603
         except OSError as error:
             raise AnsibleActionFail(f"cannot run {python}: {error.strerror}. Name a Python with pip in sso_wheelhouse_python") from None
         if done.returncode != 0:

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import typing as t
 
 from ansible.errors import AnsibleConnectionFailure
@@ -19,7 +20,8 @@ class ActionModule(HostStateAction):
         super().run(tmp, task_vars)
         _unused, options = self.validate_argument_spec(argument_spec=SPEC)
         try:
-            return self.read_host_state(task_vars or {}, options["read"], options["distribution"] or "")
+            with self.limit_time(task_vars or {}) if options["may_be_down"] else contextlib.nullcontext():
+                return self.read_host_state(task_vars or {}, options["read"], options["distribution"] or "")
         except AnsibleConnectionFailure as error:
             if not options["may_be_down"]:
                 raise

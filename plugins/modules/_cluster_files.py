@@ -75,6 +75,7 @@ EXAMPLES = r"""
 RETURN = r"""#"""
 
 import os
+import re
 import shlex
 import typing as t
 
@@ -140,7 +141,10 @@ def main() -> None:
                 install(module, each, options[each.path]["validate"])
             for path in removed:
                 os.unlink(path)
-            if any("/systemd/system/" in each.path for each in files):
+            # An earlier run may have ended before its reload.
+            units = [os.path.basename(path) for path in options if re.fullmatch(r".*/systemd/system/[^/@]+", path)]
+            is_stale = units and "yes" in run_program(module, ["systemctl", "show", "--property=NeedDaemonReload", "--value", *units])
+            if is_stale or any("/systemd/system/" in each.path for each in files):
                 run_program(module, ["systemctl", "daemon-reload"])
         module.exit_json(changed=bool(diff), diff=diff)
 

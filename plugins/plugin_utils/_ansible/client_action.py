@@ -15,7 +15,9 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import
 
 class ClientAction(HostAction):
     def operator_of(self, host: str) -> str:
-        return str(self.variables["hostvars"][host].get("sso_operator") or self.variable("sso_operator", "root"))
+        """The host of the play may have an operator that only it knows."""
+        of_play = "" if "sso_operator" in self.variables["hostvars"][self.variables["inventory_hostname"]] else self.variable("sso_operator")
+        return str(self.variables["hostvars"][host].get("sso_operator") or of_play or "root")
 
     def find_directories(self) -> dict[str, str]:
         """The `control` and `pki` directories of the environment."""

@@ -41,6 +41,12 @@ class ControlNodeAction(ActionBase):
     def execute(self, options: dict[str, t.Any], files: ControlNodeFiles) -> dict[str, t.Any]:
         """Carry out the options. Returns the members of the result, in addition to `changed: false`."""
 
+    def read_environment(self) -> dict[str, str]:
+        """For a program on the control node. The keyword `environment` may name a proxy, for example."""
+        given: dict[str, t.Any] = {}
+        self._compute_environment_string(given)
+        return {**os.environ, **{name: str(value) for name, value in given.items()}}
+
     @contextlib.contextmanager
     def reporting_errors(self) -> t.Iterator[None]:
         """Convert errors to Ansible's. Leave out the cause, because Ansible would print the same text twice."""

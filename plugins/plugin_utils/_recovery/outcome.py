@@ -13,6 +13,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import
 
 Fields = t.Mapping[str, t.Any]
 GUIDE = "docs/operations/recovery.md#recover"
+HEALTH_WARNING = 1  # the exit code of ssoctl check-health
 SEE_STATUS = "See `ssoctl status` there, and run this again"
 
 
@@ -48,7 +49,9 @@ def judge_environment(*, tested: Fields, distribution: Fields, hosts: t.Mapping[
         left += [f"no backup was made: {each}" for each in skipped_backup]
     elif "server" in tested and not (tested["environment"] or {}).get("backup_verified_at"):
         left.append("the master secret has no verified backup: run backup_secret.yml")
-    attention = [f"the master reports: {health['stdout'].partition(' | ')[0]}"] if health["rc"] and health["stdout"] else []
+    reported = f"the master reports: {health['stdout'].partition(' | ')[0] or health.get('stderr')}"
+    attention = [reported] if health["rc"] == HEALTH_WARNING else []
+    left += [reported] if health["rc"] > HEALTH_WARNING else []
     return Verdict(proved=sorted(states["proved"]), silent=states["silent"], is_working=not faults, errors=[*faults, *left], attention=attention)
 
 

@@ -2,9 +2,11 @@
 # Runs on a removed client. Its revoked key stays, so that site.yml does not give the host a new one by accident.
 - name: Name a client whose service still runs
   holdfast.sso._refuse:
-    reasons: "{{ [_sso_client.msg] if _sso_client.reachable | default(false) else [] }}"
+    reasons: []
     warnings:
-      - "{{ inventory_hostname }} does not answer, so its service was not removed. The servers give it nothing"
+      - >-
+        {{ inventory_hostname }} {{ 'cannot be read (' ~ _sso_client.msg ~ ')' if _sso_client.reachable | default(false) else 'does not answer' }},
+        so its service was not removed. The servers give it nothing
   when: _sso_client.found | default({}) is falsy
 
 - name: Stop the deliveries

@@ -12,6 +12,7 @@
   register: __sso_client_log
   check_mode: false
   ignore_errors: true  # the report names such a server
+  ignore_unreachable: true
 
 - name: Show what the principal may read, and has read
   holdfast.sso._exposure_report:

@@ -9,7 +9,7 @@
   when: __sso_units.has_work
 
 - name: Complete the running cluster
-  when: __sso_units.runs_afterwards
+  when: ansible_play_hosts | map('extract', hostvars, ['__sso_units', 'runs_afterwards']) | select('defined') is all
   block:
     - name: Wait until every member sees all of them online, with a quorum
       holdfast.sso._cluster_check:

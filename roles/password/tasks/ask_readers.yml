@@ -9,6 +9,7 @@
     loop_var: _sso_password_host
   register: __sso_password_readers
   ignore_errors: true  # the next task reports it
+  ignore_unreachable: true
 
 - name: Stop if a host is locked out, or would be
   holdfast.sso._password_progress:

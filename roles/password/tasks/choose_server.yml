@@ -5,6 +5,7 @@
     step: ask
   become: true
   delegate_to: "{{ _sso_password_host }}"
+  delegate_facts: true
   loop: "{{ groups['sso_servers'] }}"
   loop_control:
     loop_var: _sso_password_host

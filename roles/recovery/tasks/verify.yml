@@ -6,7 +6,7 @@
     caller: "{{ sso_operator }}"
   register: __sso_connected
   failed_when: false
-  until: __sso_connected.database.reachable | default(true)
+  until: __sso_connected.database.reachable | default(true) or __sso_connected.attempts >= 30  # or Ansible would fail the task
   retries: 30
   delay: 1
 

@@ -11,5 +11,5 @@
     path: "{{ sso_event_directory | holdfast.sso.full_path }}/open-{{ _sso_environment_in_file }}-{{ sso_expected_epoch | int }}.txt"
     text: "{{ lookup('ansible.builtin.template', 'promotion_open.txt.j2') }}"
     lost_at: "{{ __sso_loss.lost_at }}"
-    notify: "{{ sso_event_notify | holdfast.sso.as_list }}"
+    notify: "{{ sso_event_notify }}"
   run_once: true

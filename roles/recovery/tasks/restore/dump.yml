@@ -11,6 +11,8 @@
   ansible.builtin.include_role:
     name: holdfast.sso.database
     tasks_from: install
+  vars:
+    _sso_database_runs: false  # a new host has no settings of ours that it could reload
   when: inventory_hostname == __sso_chosen_dump.installing_host
 
 - name: Open the dump in a scratch place

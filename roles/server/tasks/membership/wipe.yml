@@ -7,6 +7,7 @@
       listed: ["{{ _sso_unit }}", "{{ _sso_delivery_unit }}"]
     may_be_down: true
   failed_when: false  # the report names a host that was not wiped
+  ignore_errors: true  # also if sudo refuses
   register: __sso_wipe
 
 - name: Wipe the server

@@ -47,8 +47,13 @@ def test_what_is_left_fails_the_run(changed: dict[str, t.Any], words: str, is_wo
 
 
 def test_other_findings_of_the_master_are_shown_without_their_figures() -> None:
+    verdict = judge(health={"rc": 1, "stdout": "SSO WARNING - the database is slow | epoch=3"})
+    assert (verdict.errors, verdict.attention) == ([], ["the master reports: SSO WARNING - the database is slow"])
+
+
+def test_a_critical_master_fails_the_run() -> None:
     verdict = judge(health={"rc": 2, "stdout": "SSO CRITICAL - 1 row is rejected | epoch=3"})
-    assert (verdict.errors, verdict.attention) == ([], ["the master reports: SSO CRITICAL - 1 row is rejected"])
+    assert (verdict.errors, verdict.is_working) == (["the master reports: SSO CRITICAL - 1 row is rejected"], True)
 
 
 def test_rows_that_were_not_adopted_come_with_the_way_to_adopt_them() -> None:
