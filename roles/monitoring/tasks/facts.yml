@@ -6,7 +6,7 @@
   delegate_to: "{{ item }}"
   delegate_facts: true
   ignore_unreachable: true
-  ignore_errors: true  # the next task reports this, with an explanation
+  ignore_errors: true  # noqa: ignore-errors  # the next task reports this, with an explanation
   timeout: "{{ __sso_monitoring.task_seconds }}"
 
 - name: Refuse monitoring that cannot work, and find out what this host lacks

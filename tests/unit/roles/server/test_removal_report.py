@@ -18,7 +18,7 @@ TEMPLATE = pathlib.Path(__file__).resolve().parents[4] / "roles/server/templates
 def report(remaining: list[str], *, is_admitted: bool = False) -> str:
     variables = {
         "groups": {"sso_database": ["db1"]},
-        "hostvars": {"s1": {"__sso_wipe": {"rc": 0}}, "db1": {"_sso_admits_removed_server": is_admitted}},
+        "hostvars": {"s1": {"__sso_wipe": {"host": {"files": {}}}}, "db1": {"_sso_admits_removed_server": is_admitted}},
         "ansible_check_mode": False,
         "ansible_play_hosts": remaining,
         "sso_removed_server": "s1",
