@@ -51,8 +51,12 @@ options:
     description: A file on the host with the key to install.
     type: str
   sources:
-    description: The files C(certificate), C(key) and C(ca) on the host, to check and to install.
+    description: The files on the host to check and to install.
     type: dict
+    suboptions:
+      certificate: {description: The certificate., type: path}
+      key: {description: Its private key., type: path}
+      ca: {description: The CAs., type: path}
   requirements:
     description: What the certificate in O(sources) must allow.
     type: dict
@@ -117,7 +121,7 @@ SPEC: dict[str, t.Any] = {
     "files": {"type": "dict", "default": {}},
     "needs_matching_key": {"type": "bool", "default": False},
     "new_key_file": {"type": "str", "no_log": False},
-    "sources": {"type": "dict"},
+    "sources": {"type": "dict", "options": {"certificate": {"type": "path"}, "key": {"type": "path", "no_log": False}, "ca": {"type": "path"}}},
     "requirements": {"type": "dict"},
     "timer": {"type": "dict"},
 }
@@ -238,8 +242,7 @@ def install_files(host: Host) -> Fields:
     files = {name: content.encode() for name, content in params["files"].items()}
     key = read_file_if_exists(params["new_key_file"] or host.key_file)
     if params["sources"]:
-        paths = {name: os.path.expanduser(os.path.expandvars(path)) for name, path in params["sources"].items()}
-        certificate, source, authorities = read_checked_files(paths, params["requirements"], lambda path: pathlib.Path(path).read_bytes())
+        certificate, source, authorities = read_checked_files(params["sources"], params["requirements"], lambda path: pathlib.Path(path).read_bytes())
         key, files = source.content, {"server.pem": certificate.content, "ca.pem": authorities.content}
     elif params["needs_matching_key"] and hash_key(load_key(key)) != certificate_key_hash(load_certificates(files["server.pem"])[0]):
         if not host.module.check_mode and not params["new_key_file"]:
