@@ -68,17 +68,7 @@
         tasks_from: restore/master
       when: not ansible_check_mode
 
-# site.yml refuses a cluster with a dead or missing member.
-- name: Give every server the address of the database, and set up new hosts
-  ansible.builtin.import_playbook: site.yml
-  when:
-    - not ansible_check_mode
-    - _sso_restore.runs_site
-  vars:
-    _sso_is_restoring: true
-    _sso_leaves_clients_out: true  # a dead client or a failed delivery must not hold up a restore
-
-# A database that is part of the cluster has kept its address.
+# A database that is part of the cluster has kept its address. This is before site.yml, because a skipped task loses its result.
 - name: Give the servers the address of the database, although the cluster lacks a host
   hosts: sso_servers
   become: true
@@ -93,6 +83,16 @@
       vars:
         _sso_is_checked: true
       when: _sso_restore.runs_only_servers
+
+# site.yml refuses a cluster with a dead or missing member.
+- name: Give every server the address of the database, and set up new hosts
+  ansible.builtin.import_playbook: site.yml
+  when:
+    - not ansible_check_mode
+    - _sso_restore.runs_site
+  vars:
+    _sso_is_restoring: true
+    _sso_leaves_clients_out: true  # a dead client or a failed delivery must not hold up a restore
 
 - name: Test every server
   hosts: sso_servers

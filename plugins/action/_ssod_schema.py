@@ -21,6 +21,8 @@ class ActionModule(ConvergingAction):
         return {} if all(host.is_settled and host.has_current_schema for host in hosts) else None
 
     def run_module(self, wanted: Result) -> Result:
+        if self._task.check_mode and self.surveyed.get("is_removed"):  # the database refuses it until it has a new key
+            return {}
         result = super().run_module(wanted)
         if not (wanted.get("only_check") and result.get("is_old") and (left_behind := self._list_left_behind())):
             return result
