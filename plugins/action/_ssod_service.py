@@ -37,5 +37,7 @@ class ActionModule(ConvergingAction):
         return {"needs_restart": False, "refusal": "", "is_attached": self.surveyed["is_attached"]}
 
     def run_module(self, wanted: Result) -> Result:
+        if self._task.check_mode and self.surveyed.get("is_removed") and wanted["state"] == "started":  # a real run has wiped it
+            return {"changed": True, "needs_restart": False, "refusal": "", "is_attached": False}
         result = super().run_module(wanted)
         return result | {"_ansible_verbose_always": True} if result.get("ssod_log") else result
