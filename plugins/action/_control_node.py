@@ -43,7 +43,9 @@ class ActionModule(DecidingAction, PkiAction):
             "always_writes": self.variable("_sso_always_writes", []),
             "check_mode": self._task.check_mode,
         }
-        return admit_run(run, self.files, results)
+        if not (admitted := admit_run(run, self.files, results)).get("failed"):
+            self.register_host_variables({"__sso_control_node": admitted})  # with `register`, a skipped import would overwrite it
+        return admitted
 
     def _describe_run(self) -> Result:
         return self.describe_folder() | {

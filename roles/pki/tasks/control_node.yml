@@ -20,5 +20,3 @@
 - name: Refuse to continue without the environment's newest files
   holdfast.sso._control_node:
   run_once: true
-  # A playbook may skip another one that it imports.
-  register: {__sso_control_node: "__sso_control_node | default({}) if _task.result is skipped else _task.result"}
