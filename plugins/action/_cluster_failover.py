@@ -30,5 +30,5 @@ class ActionModule(ClusterAction):
                     self._display.warning(warning)
                 return {"errors": verdict["errors"]}
             retries -= 1
-            time.sleep(PAUSE_SECONDS)
+            time.sleep(PAUSE_SECONDS)  # between two checks of the members
         return result | {"errors": []}  # the module has failed, and so does the task

@@ -5,7 +5,7 @@
     may_be_down: true
     caller: "{{ sso_operator }}"
   register: __sso_connected
-  failed_when: false
+  failed_when: false  # the last task reports a server that does not answer
   until: __sso_connected.database.reachable | default(true) or __sso_connected.attempts >= 30  # or Ansible would fail the task
   retries: 30
   delay: 1
