@@ -2,7 +2,7 @@
 # ansible-playbook holdfast.sso.add_server -i INVENTORY -e sso_new_server=HOST
 # Makes HOST a server of the environment. The inventory must list it in sso_servers or sso_standbys. The other servers keep running
 # unchanged. Only PostgreSQL's list of allowed servers changes, and with your own CA, each server's list of keys.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: add_server
@@ -50,6 +50,14 @@
       ansible.builtin.include_role:
         name: holdfast.sso.server
         tasks_from: membership/wipe
+      when: __sso_info.server.removed | default(false)
+
+    - name: Read again what that host has of the environment's state
+      ansible.builtin.include_role:
+        name: holdfast.sso.pki
+        tasks_from: control_node
+      vars:
+        sso_makes_backup: false
       when: __sso_info.server.removed | default(false)
 
     - name: Run the new SSO server

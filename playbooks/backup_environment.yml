@@ -2,11 +2,10 @@
 # ansible-playbook holdfast.sso.backup_environment -i INVENTORY
 # Writes a dump of the SSO database and a matching backup of the master secret to this control node. Fails if the values in the dump cannot
 # be decrypted with the backup.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: backup_environment
-    _sso_always_writes: [backup]
 
 - name: Dump the SSO database
   hosts: "{{ 'sso_database' if groups['sso_database'] | default([]) else 'sso_servers' }}"

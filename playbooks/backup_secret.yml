@@ -1,7 +1,7 @@
 ---
 # ansible-playbook holdfast.sso.backup_secret -i INVENTORY
-# Makes sure that the master and this control node have a verified backup of the master secret.
-- name: Refuse a control node without the environment's files
+# Makes sure that the servers and this control node have a verified backup of the master secret.
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: backup_secret

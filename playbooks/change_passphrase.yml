@@ -1,12 +1,11 @@
 ---
 # ansible-playbook holdfast.sso.change_passphrase -i INVENTORY [-e sso_new_passphrase_file=FILE]
-# Replaces the passphrase of the backups and snapshots by a random one, or by the one in FILE. The old one stays in a file with the date in
-# its name. After an interruption, run it again.
-- name: Refuse a control node without the environment's files
+# Replaces the admin key, and the passphrase of the backups and snapshots. The passphrase is a random one, or the one in FILE. The new
+# admin.key keeps the earlier passphrases. Every server must answer. After an interruption, run it again.
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: change_passphrase
-    _sso_always_writes: [backup]
 
 - name: Change the passphrase
   hosts: sso_servers

@@ -1,7 +1,7 @@
 ---
 # ansible-playbook holdfast.sso.issue_certificate -i INVENTORY -e sso_program=NAME [-e sso_program_request=FILE]
 # Issues a certificate for a program on another host, or renews it (docs/operations/certificates.md). NAME is a DNS name, such as
-# billing.example.com. The playbook logs in to no host. Before it keeps a key, it asks a server's API whether that key is revoked.
+# billing.example.com. The servers record the certificate. Before the playbook keeps a key, it asks whether that key is revoked.
 - name: Refuse a run that cannot do its work
   ansible.builtin.import_playbook: guard/main.yml
   vars:
@@ -11,6 +11,7 @@
   hosts: sso_servers
   strategy: linear
   gather_facts: false
+  vars_files: vars/connection.yml
   tasks:
     - name: Issue a certificate for a program
       ansible.builtin.include_role:

@@ -2,11 +2,10 @@
 # ansible-playbook holdfast.sso.rebuild_cluster -i INVENTORY -e sso_lost_members=HOST,HOST
 # Forms a new cluster from the last member of one that has lost its quorum for good, and from new hosts. Writes that only the lost members had
 # are lost: read docs/runbooks/cluster-rebuild.md. After an interruption, run it again with the same arguments. Try it first with --check.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: rebuild_cluster
-    _sso_always_writes: [ca]
 
 - name: Check which hosts answer, and refuse what cannot work before anything is changed
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_cluster', 'sso_quorum_device', 'sso_database', 'sso_monitoring') }}"

@@ -4,12 +4,11 @@
 # Recovers an environment to empty hosts. It needs a snapshot, or a dump of the database and a backup of the master secret. It also needs the
 # passphrase, key or shares that open them. Host names, CA and Unix groups may differ from the old ones. After an interruption, run it again
 # with the same arguments. Try it first with --check.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: recover
     sso_makes_backup: false
-    _sso_always_writes: [ca, backup]
 
 - name: Refuse a recovery that cannot work
   hosts: "{{ groups | holdfast.sso.host_pattern('sso_servers', 'sso_database', otherwise='sso_servers') }}"

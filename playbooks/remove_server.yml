@@ -2,12 +2,11 @@
 # ansible-playbook holdfast.sso.remove_server -i INVENTORY -e sso_removed_server=HOST -e sso_rotate=yes|no [-e sso_server_is_gone=true]
 # Removes HOST from the environment. All other servers refuse its certificate at once. If HOST can be reached, its secrets are wiped. No
 # other server is restarted. A member first leaves its cluster. docs/operations/servers.md says how to undo the removal.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: remove_server
     sso_makes_backup: "{{ sso_rotate | default(false) | bool }}"
-    _sso_always_writes: "{{ ['ca', 'backup'] if sso_rotate | default(false) | bool else ['ca'] }}"
 
 - name: Remove the server, and make all others refuse its certificates
   hosts: sso_servers

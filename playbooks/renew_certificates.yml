@@ -1,7 +1,7 @@
 ---
 # ansible-playbook holdfast.sso.renew_certificates -i INVENTORY
 # Gives each host the certificate that site.yml would give it, and does nothing else. Nothing is restarted.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: renew_certificates

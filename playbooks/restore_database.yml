@@ -2,7 +2,7 @@
 # ansible-playbook holdfast.sso.restore_database -i INVENTORY [-e sso_snapshot=NAME_OR_PLACE | -e sso_recover_dump=FILE] [-e sso_replace_database=true]
 # Brings back the SSO database of servers that have survived it, from the newest snapshot. The inventory may name a new host for the database,
 # and may lack a dead server. After an interruption, run it again with the same arguments. Try it first with --check.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: restore_database

@@ -1,6 +1,6 @@
 ---
 # ansible-playbook holdfast.sso.restore_secret -i INVENTORY -e sso_restore_host=HOST [-e sso_restore_file=FILE]
-# Restores the master secret on HOST from the control node's backup. HOST is the master or a standby. HOST refuses a backup that cannot
+# Restores the master secret on HOST from its backup. HOST is the master or a standby. HOST refuses a backup that cannot
 # decrypt the values in the database.
 - name: Refuse a run that cannot do its work
   ansible.builtin.import_playbook: guard/main.yml

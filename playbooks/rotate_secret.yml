@@ -2,11 +2,10 @@
 # ansible-playbook holdfast.sso.rotate_secret -i INVENTORY [-e sso_rotate_max_age=DAYS] [-e '{"sso_rotate_without": ["HOST"]}']
 # Creates a new master secret and re-encrypts everything with it. All requests work meanwhile. After an interruption, run it again: it
 # continues, even if another server has become the master. Try it first with --check.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: rotate_secret
-    _sso_always_writes: [backup]
 
 - name: Rotate the master secret
   hosts: sso_servers

@@ -2,7 +2,7 @@
 # ansible-playbook holdfast.sso.site -i INVENTORY [-e sso_strict=true]
 # Applies the inventory to the environment. Safe to run at any time: it never moves the master.
 # Each play has the strategy linear, because with `strategy = free` every host would run the tasks that must run only once, such as making the CA.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: site

@@ -41,19 +41,5 @@
         _sso_has_early_answers: true
       run_once: true  # with hundreds of servers, even skipped tasks take time
 
-    - name: Check whether this control node's folder is old
-      ansible.builtin.include_role:
-        name: holdfast.sso.pki
-        tasks_from: old_folder
-      vars:
-        # The first server that has answered, and the database, which has the list of revoked certificates.
-        _sso_asked_hosts: >-
-          {{ (__sso_status.results | selectattr('server', 'defined') | map(attribute='item') | list)[:1]
-             | union(_sso_master_if_up + (groups['sso_database'] | default([]))[:1] if __sso_status.results[-1].environment | default(none) else []) }}
-        _sso_master_if_up: >-
-          {{ (__sso_status.results[-1].everywhere | default({}, true)).servers | default([]) | selectattr('answers')
-             | selectattr('mastership', 'eq', 'active') | map(attribute='name') | intersect(groups['sso_servers']) }}
-      run_once: true
-
 - name: Report, and with sso_strict, fail if something needs attention
   ansible.builtin.import_playbook: guard/report.yml

@@ -2,12 +2,11 @@
 # ansible-playbook holdfast.sso.undo_rotate_ca -i INVENTORY
 # Returns to the previous CA. This works until a run of rotate_ca.yml with sso_ca_drop=true. After an interruption, run it again to
 # continue. Nothing is restarted.
-- name: Refuse a control node without the environment's files
+- name: Take the lock, and check the admin key
   ansible.builtin.import_playbook: control_node.yml
   vars:
     _sso_playbook: undo_rotate_ca
     sso_makes_backup: false
-    _sso_always_writes: [ca]
 
 - name: Issue all certificates from the old CA again
   ansible.builtin.import_playbook: rotate_ca_step.yml
@@ -25,6 +24,7 @@
   hosts: sso_servers
   strategy: linear
   gather_facts: false
+  vars_files: vars/connection.yml
   tasks:
     - name: Delete the new CA
       ansible.builtin.import_role:

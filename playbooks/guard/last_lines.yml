@@ -8,7 +8,7 @@
     ansible_connection: local
     ansible_become: false
   tasks:
-    - name: Name the files that this run has changed, and repeat its warnings
+    - name: Repeat the warnings of this run
       holdfast.sso._last_lines:
         changes_servers: "{{ _sso_changes_servers | default(false) }}"
         shows_outcome: "{{ _sso_shows_outcome | default(false) }}"

@@ -4,7 +4,7 @@
 
 """Gives a service on a host its private key, its certificate and the CAs. It reads the variables of the role pki.
 
-It sets `_sso_certificate`. If that has a `question`, the host needs an answer of the servers first. In the end, it has these members:
+It sets `_sso_certificate`. If that has a `question`, the host needs an answer of the `servers` first. In the end, it has these members:
 
   is_changed         Whether a file on the host has changed.
   is_issued          Whether the environment's CA has issued a certificate.
@@ -25,18 +25,24 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.template import trust_as_template
-from ansible_collections.holdfast.sso.plugins.action._tls_files import make_script
 from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.own_files import read_checked_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import records
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.admission import Answer
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.authorities import utc_now
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.host_certificate import HostCertificate
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.ownership import (
+    certificate_fingerprint,
+    foreign_ca_errors,
+    parse_host_contents,
+    parse_host_files,
+)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import edit_session, read_session, refuse
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result, add_start_failure_cause
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.nested_action import with_python
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.pki_action import PkiAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import ca_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admission import admit_host
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ca_folder import utc_now
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.host_certificate import HostCertificate
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ownership import certificate_fingerprint, parse_host_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.pki_action import PkiAction, keep_answer, read_answers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.tls_files import make_script
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.turns import take_turn
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_list
@@ -47,16 +53,18 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.own_files import
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.renewal import Renewal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.service import Service, read_service
 
-COMPARED_FILES = ("server.pem", "ca.pem", ca_history.FILE_NAME, "revoked.crl")
+COMPARED_FILES = ("server.pem", "ca.pem", "revoked.crl")
 
 
 @dataclasses.dataclass
 class Progress:
-    """What one step leaves for the next one. The `question` is `trust`, `names` or `key`, and `answers` has each server's."""
+    """What one step leaves for the next one. The `question` is `open`, `names`, `store` or `key`. `answers` has each server's, by question."""
 
     question: str = ""
+    servers: t.Sequence[str] = ()
     arguments: Result = dataclasses.field(default_factory=dict)
-    answers: dict[str, Result] = dataclasses.field(default_factory=dict)
+    answers: dict[str, dict[str, Result]] = dataclasses.field(default_factory=dict)
+    key_change: Result = dataclasses.field(default_factory=dict)
     new_certificate: str = ""
     is_changed: bool = False
     is_issued: bool = False
@@ -84,6 +92,7 @@ class ActionModule(PkiAction):
             if options["step"] == "ask":
                 self._result = self._ask_server()
             else:
+                self.progress.question = ""
                 self._converge()
         except _Stop as stop:
             self._result |= stop.result
@@ -99,12 +108,16 @@ class ActionModule(PkiAction):
         return Renewal.of(self.service, self.variable("_sso_renewal", {}))
 
     def _converge(self) -> None:
-        if errors := self.check_variables("main") or certificate_name_errors([self.host]):
+        if errors := self.check_variables("main", []) or certificate_name_errors([self.host]):
             raise _Stop(refusal(errors))
         self.progress.lists_server_keys = not self.uses_ca or self.is_true("sso_ca_key_is_lost")
         if self.uses_ca:
             self._use_environment_ca()
-        elif self.is_true("_sso_predicts_certificate"):
+            return
+        if self.service.is_ssod:
+            self._open_state()
+            self._store_state()
+        if self.is_true("_sso_predicts_certificate"):
             self._predict()
         else:
             self._use_own_files()
@@ -117,35 +130,48 @@ class ActionModule(PkiAction):
         output = self.read_first(make_script(paths))
         found = parse_host_files(output)
         self.progress.lists_server_keys |= self.service.path("server-keys") in found
-        self._admit(output, is_blank=not any(self.service.path(name) in found for name in COMPARED_FILES))
-        if self.is_true("_sso_predicts_certificate") or not self.folder.has(f"{self.folder.issuer}.pem"):  # check mode makes no CA
+        self._open_state(parse_host_contents(output))
+        session = read_session(self.files)
+        state = session.state
+        known = [*map(certificate_fingerprint, state.known), *session.replaceable]
+        refuse(foreign_ca_errors({self.host: parse_host_contents(output)}, known), f"refused: {self.host} belongs to another environment")
+        if self.is_true("_sso_predicts_certificate") or not state.authorities:  # check mode makes no CA
             self._predict()
             return
-        host = HostCertificate(self.folder, self.service, found, self.first_play.get("newer_cas"), self.first_play.get("newer_crl", ""))
-        if host.current is None:
-            host.require_trusted_issuer()
+        host = HostCertificate(state, session.records, self.service, found)
         if self._task.check_mode and host.current is None and self.service.path("server.key") not in found:  # it may lack its Python, too
             self._predict()
             return
         host = dataclasses.replace(host, names_in_use=self._find_names_in_use(host.dropped_names))
         self._install(host, self.renewal.describe_removal() if timer_file in found else None)
-        if warning := ca.ca_expiry_warning(self.folder.read_certificate(self.folder.issuer), self.service.days, utc_now()):
+        if warning := ca.ca_expiry_warning(state.issuer.certificate, self.service.days, utc_now()):
             self._display.warning(warning)
+        if not state.issuer.key and not self.is_true("sso_ca_key_is_lost"):
+            self._display.warning("the key of the CA is lost, so no certificate is renewed: see docs/operations/control-node.md#if-the-key-is-lost")
 
-    def _admit(self, output: str, *, is_blank: bool) -> None:
-        """Repeat the check of control_node.yml, for people who use a role alone. Then make the CA, if there is none."""
-        # A new host does not show whether the environment exists.
-        if is_blank and not self.first_play and not self.service.is_client and set(self._list_playing_servers()) - {self.host}:
-            self._wait_for("trust")
-        answers = self.progress.answers if self.progress.question == "trust" else {}
-        results = {name: each for name, each in answers.items() if each.get("rc") == 0} | {self.host: {"rc": 0, "output": output}}
-        options = self.describe_folder() | {"known": self.first_play.get("known", []), "is_compared": bool(self.first_play)}
-        with take_turn("ca"):
-            admitted = self._keep(admit_host(options | {"check_mode": self._task.check_mode}, self.files, results))
-            if admitted.get("failed"):
-                raise _Stop(admitted | {"_ansible_verbose_always": True})
-            if self.make_ca(self.folder.issuer):
-                self._result["changed"] = True
+    def _open_state(self, own_files: t.Mapping[str, str] | None = None) -> None:
+        """Do the work of control_node.yml for people who use a role alone. Then make the state and the CA, if there are none."""
+        if not ((session := read_session(self.files)).has_key and session.is_locked):
+            self._wait_for("open", self.servers)
+            if own_files and self.host not in read_answers():
+                keep_answer(self.host, Answer(own_files))
+            with take_turn("admission"):
+                if not ((session := read_session(self.files)).has_key and session.is_locked):
+                    self.admit(may_begin=self.service.kind in ("ssod", "postgresql"))
+        if not self.is_true("_sso_stores_later") and self.complete_state():
+            self._result["changed"] = True
+
+    def _store_state(self) -> None:
+        """No host gets a certificate or a list before the servers have it."""
+        session = read_session(self.files)
+        if "store" in self.progress.answers:
+            refuse(session.unstored_errors(), "refused")
+        elif self.is_true("_sso_stores_later"):
+            refuse(["an earlier run has not finished a change of the environment's state: run site.yml first"] if session.required else [])
+        elif takers := session.list_takers(only_with=self.host):
+            if not self._task.check_mode:
+                self._wait_for("store", takers)
+            self._result["changed"] = True
 
     def _find_names_in_use(self, dropped: list[str]) -> list[str]:
         if not dropped:
@@ -153,7 +179,7 @@ class ActionModule(PkiAction):
         answers = [self.ask("_names_in_use", caller=None, names=dropped, owns_certificate=True)]
         # Only PostgreSQL's certificate is compared with an address that other hosts have in their ssod.toml.
         if self.service.kind == "postgresql" and not set(dropped) <= set(collect_names_in_use(dropped=dropped, results=answers)):
-            answers += self._wait_for("names", names=dropped).values()
+            answers += self._wait_for("names", self.group("sso_servers"), names=dropped).values()
         return collect_names_in_use(dropped=dropped, results=answers)
 
     def _install(self, host: HostCertificate, timer: Result | None) -> None:
@@ -163,72 +189,72 @@ class ActionModule(PkiAction):
         needs_request = not host.is_kept and not progress.new_certificate and (bool(refused) or host.is_due())
         if needs_request:
             self._issue(host, self._run_module(make_key=True, refused_keys=refused, timer=timer)["request"].encode())
-        if progress.question == "key" and not any("revoked" in each for each in progress.answers.values()):
-            raise _Stop(self._refuse_new_key())
+        self._store_state()
+        # The host gets the certificate only after this, so that the next run repeats it after an interruption.
+        if progress.key_change:
+            answers = self._wait_for("key", self.group("sso_servers"), name=self.host, state="present", **progress.key_change)
+            if not any("revoked" in each for each in answers.values()):
+                raise _Stop(self._refuse_new_key(answers))
         files = host.list_missing_files(progress.new_certificate)
         if files or (not needs_request and (timer or refused or not host.has_key)):
             self._run_module(files=files, refused_keys=[] if needs_request else refused, timer=timer)
         installed = next(iter(load_certificates(progress.new_certificate.encode())), host.current)
         if installed and not self._task.check_mode:
             progress.serial = f"{installed.serial_number:x}"
-        progress.authorities = [certificate_fingerprint(each) for each in load_certificates(host.trusted.encode())]
+        progress.authorities = [certificate_fingerprint(each) for each in load_certificates(host.state.trusted_pem.encode())]
 
     def _issue(self, host: HostCertificate, request: bytes) -> None:
         """In check mode, a key that does not exist yet has no request."""
         if request and not host.is_due(request):
             return
         self.progress.is_issued = self.progress.is_changed = self._result["changed"] = True
-        if warning := self.folder.lost_copy_warning():
-            self._display.warning(warning)
         if self._task.check_mode:
             return
         new = host.issue(request)
-        self.progress.new_certificate = ca.certificate_to_pem(new)
-        # The host gets the certificate only after this, so that the next run repeats it after an interruption.
-        if key_change := host.describe_key_change(new):
-            self._wait_for("key", name=self.host, state="present", **key_change)
+        self.progress.new_certificate, self.progress.key_change = ca.certificate_to_pem(new), host.describe_key_change(new)
+        with edit_session(self.files) as session:
+            session.records |= records.make_record(records.HOST, new)
+        self.progress.answers.pop("store", None)
 
-    def _refuse_new_key(self) -> Result:
-        reasons = [f"{name}: {answer.get('msg', '')}" for name, answer in self.progress.answers.items()]
+    def _refuse_new_key(self, answers: dict[str, Result]) -> Result:
+        reasons = [f"{name}: {answer.get('msg', '')}" for name, answer in answers.items()]
         return refusal(
             reasons or ["the inventory has no host in the group sso_servers"],
             f"{self.host} gets no certificate, because no server could revoke its earlier keys. That needs a login to one server that reaches"
             " the SSO database. Correct one of these causes, and run this again",
         )
 
-    def _wait_for(self, question: str, **arguments: t.Any) -> dict[str, Result]:
-        """Return the answers of the servers. If they were not asked yet, end this step."""
-        if self.progress.question == question:
-            return self.progress.answers
-        if self.progress.question:  # the role asks the servers only once
-            raise AnsibleActionFail(f"the files in {self.service.directory} have changed during this task: run this again")
-        self.progress.question, self.progress.arguments = question, arguments
+    def _wait_for(self, question: str, servers: t.Sequence[str], **arguments: t.Any) -> dict[str, Result]:
+        """Return the answers of these servers. If they were not asked yet, end this step."""
+        if question in self.progress.answers:
+            return self.progress.answers[question]
+        self.progress.question, self.progress.servers, self.progress.arguments = question, servers, arguments
+        self.progress.answers[question] = {}
         raise _Stop({})
 
     def _ask_server(self) -> Result:
         """`is_enough` says that no further server need be asked."""
         question, arguments = self.progress.question, self.progress.arguments
-        if question != "key" and (self.host == self.service.host or (question == "trust" and self.host not in self._list_playing_servers())):
+        if question == "open":
+            with take_turn(f"opening {self.host}") as note:  # other hosts of the play may have the same question
+                if not note.read():
+                    self.read_host(takes_lock=True)
+                    note.write("asked")
+            return {"is_enough": self.has_asked_enough()}
+        if question == "store":
+            return {"changed": self.store_on_host()}
+        if question == "names" and self.host == self.service.host:
             return {}
+        caller = self.variables["hostvars"][self.host].get("sso_operator", "root") if question == "key" else None
         try:
-            self.progress.answers[self.host] = answer = self._put_question(question, arguments)
+            answer = self.ask("_client_access" if question == "key" else "_names_in_use", caller=caller, **arguments)
         except AnsibleError as error:  # another server may work
-            self.progress.answers[self.host] = answer = {"msg": error.message}
+            answer = {"msg": error.message}
+        self.progress.answers[question][self.host] = answer
         self._facts = {}  # Ansible would give them to the host of the play
         in_use = collect_names_in_use(dropped=arguments.get("names", ()), results=[answer])
         is_enough = "revoked" in answer or (question == "names" and set(arguments["names"]) <= set(in_use))
         return {"changed": answer.get("changed", False), "is_enough": is_enough}
-
-    def _put_question(self, question: str, arguments: Result) -> Result:
-        if question == "key":
-            return self.ask("_client_access", caller=self.variables["hostvars"][self.host].get("sso_operator", "root"), **arguments)
-        if question == "names":
-            return self.ask("_names_in_use", caller=None, **arguments)
-        with self.limit_time(self.variables):
-            return {"rc": 0, "output": self.read_first(make_script(map(self.service.path, COMPARED_FILES)))}
-
-    def _list_playing_servers(self) -> list[str]:
-        return [name for name in self.group("sso_servers") if name in self.variables["ansible_play_hosts_all"]]
 
     def _use_own_files(self) -> None:
         own = read_own_files(self.service, self.variables["groups"], self.variable)

@@ -6,28 +6,25 @@
 
 from __future__ import annotations
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.folder_action import FolderAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import DecidingAction, Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import refuse_without_lockstep
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import Request, choose_backup, restore_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import choose_backup, restore_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_list
 
 
-class ActionModule(DecidingAction):
-    def execute(self, options: Result) -> Result:
+class ActionModule(DecidingAction, FolderAction):
+    def act(self, options: Result) -> Result:
         if refused := refuse_without_lockstep(self, self.variables):
             return refused
         host, infos = self.variable("sso_restore_host", ""), self.read_infos(self.variables["ansible_play_hosts_all"])
-        request = Request(
+        backup = choose_backup(
             key_id=(infos.get(host, {}).get("environment") or {}).get("current_key_id") or "",
-            directory=full_path(self.variable("sso_backup_dir")),
-            passphrase_file=self.variable("sso_backup_passphrase_file"),
+            directories=self.backup_dirs,
             file=full_path(self.variable("sso_restore_file", "")),
             protection=self.variable("sso_restore_protection", ""),
-            share_files=as_list(self.variable("sso_backup_share_files")),
-            identity_file=self.variable("sso_backup_identity_file", ""),
+            choose_openers=self.choose_openers,
         )
-        backup = choose_backup(request)
-        errors = restore_errors(host=host, servers=self.variables["groups"]["sso_servers"], infos=infos, backup=backup, directory=request.directory)
+        errors = restore_errors(host=host, servers=self.variables["groups"]["sso_servers"], infos=infos, backup=backup, directory=self.places.backup_dir)
         return refusal(errors, "the restore was refused, and nothing was changed") if errors else {"backup": backup}

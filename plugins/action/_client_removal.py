@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries.request import SSOCTL
 from ansible_collections.holdfast.sso.plugins.module_utils._host.programs import as_user
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import read_session
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.client_action import ClientAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import refuse_without_lockstep, show_report
@@ -35,7 +36,7 @@ class ActionModule(ClientAction):
             return refusal(errors, "the removal was refused, and nothing was changed")
         hostvars = self.variables["hostvars"]
         on_host = hostvars[name].get("_sso_client", {}).get("certificate", "") if name in hostvars else ""
-        result = self.call("_client_access", name=name, state="absent", known=removal.list_known_certificates(name, self.find_directories()["pki"], on_host))
+        result = self.call("_client_access", name=name, state="absent", known=removal.list_known_certificates(name, read_session(self.files).records, on_host))
         if "revoked" not in result:
             return result | {"failed": True}
         connected = [server for server, info in self.read_infos(summary["answering"]).items() if info.get("environment")]
@@ -50,7 +51,7 @@ class ActionModule(ClientAction):
         return show_report(self, removal.describe_removal(name, removed["taken_out_of"], unconfirmed, check_mode=check_mode))
 
     def _revoke_former(self, removed: list[Result]) -> Result:
-        certificates = removal.find_former_certificates(removed=removed, pki_dir=self.find_directories()["pki"])
+        certificates = removal.find_former_certificates(removed=removed, recorded=read_session(self.files).records)
         for certificate in () if self._task.check_mode else certificates.values():
             done = self.try_command(as_user(self.operator_of(self.host), SSOCTL, "servers", "revoke", "--yes", "-"), seconds=120, stdin=certificate)
             if done.get("rc") != 0:

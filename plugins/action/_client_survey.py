@@ -7,7 +7,7 @@
 A host that is down is a normal result, because a large fleet always has one.
 
 Options:
-  purpose  `set_up` also refuses what cannot work, and takes the environment's lock. `removal` also reads the certificate.
+  purpose  `set_up` also refuses what cannot work. `removal` also reads the certificate.
 """
 
 from __future__ import annotations
@@ -22,7 +22,6 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.delivery_act
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_state import HostStateAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import Client, Survey, client_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.lock import lock_environment
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import is_lenient
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
@@ -38,7 +37,7 @@ class ActionModule(DeliveryAction, HostStateAction):
             return dataclasses.asdict(Survey())
         survey = self._read(with_certificate=purpose == "removal")
         if purpose == "set_up" and survey.reachable:
-            return self._refuse(survey) or dataclasses.asdict(survey) | self._lock(survey)
+            return self._refuse(survey) or dataclasses.asdict(survey)
         if purpose == "renewal" and survey.msg:
             self._display.warning(f"the client {self.host} does not answer, and keeps its certificate and its CA. When it is back, run renew_certificates.yml")
             if survey.reachable:
@@ -58,7 +57,6 @@ class ActionModule(DeliveryAction, HostStateAction):
         files = state["host"].get("files", {})
         return Survey(
             found=state["host"],
-            directories={} if with_certificate else self.find_directories(),
             needs_ssoctl="sso_servers" not in self.variables["group_names"],
             is_set_up=CONFIG_FILE in files,
             lacks_directories=not {CONFIG_FILE, TLS} <= files.keys(),
@@ -78,8 +76,6 @@ class ActionModule(DeliveryAction, HostStateAction):
             platform=survey.found["platform"],
             is_set_up=survey.is_set_up,
             runs_ssod=layout.CONFIG in survey.found.get("files", {}),
-            pki_dir=survey.directories["pki"] if self.variable("sso_certificate_source", "environment_ca") == "environment_ca" else "",
-            check_mode=self._task.check_mode,
             missing_group=self._find_missing_group(),
         )
         if errors := errors + client_errors(client):
@@ -89,9 +85,3 @@ class ActionModule(DeliveryAction, HostStateAction):
     def _find_missing_group(self) -> str:
         group = str(self.variable("sso_client_group"))
         return "" if group == "root" or self.run_script(f"getent group {shlex.quote(group)} || true") else group
-
-    def _lock(self, survey: Survey) -> Result:
-        """With --limit, no earlier play may have taken the lock."""
-        if self._task.check_mode:
-            return {}
-        return lock_environment(survey.directories["control"], survey.directories["pki"])

@@ -33,6 +33,10 @@ def describe_test(opened: Opened | None, faults: list[str]) -> Result:
 
 class ActionModule(RecoveryAction):
     @property
+    def tests_named_passphrase(self) -> bool:
+        return self._task.args["step"] != "prove_pair"
+
+    @property
     def drill(self) -> Result:
         return dict(self.variable("_sso_drill"))
 
@@ -122,7 +126,7 @@ class ActionModule(RecoveryAction):
 
     def prove_pair(self, dump: str, backup_sha256: str) -> Result:
         """Returns the `secret` with this checksum, the `answer` of the proof, and the files that open the backup."""
-        secret = next(each for each in files.list_secret_backups(self.path("sso_backup_dir")) if each["sha256"] == backup_sha256)
+        secret = next(each for each in files.list_secret_backups(*self.backup_dirs) if each["sha256"] == backup_sha256)
         openers = self.choose_openers(secret["protection"])
         if openers["error"]:
             refuse([f"{openers['error']}. Without it, the role cannot test that the backup opens this dump: provide it, and run this again"])

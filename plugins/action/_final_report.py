@@ -14,6 +14,7 @@ Options:
 from __future__ import annotations
 
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.folder_action import FolderAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import DecidingAction, Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import repeat_warnings, show_report
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.servers import describe_old_lists
@@ -22,10 +23,10 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._reports.final import
 from ansible_collections.holdfast.sso.plugins.plugin_utils._reports.summary import SiteRun, summarize_site
 
 
-class ActionModule(DecidingAction):
+class ActionModule(DecidingAction, FolderAction):
     SPEC = {"is_site": {"type": "bool", "default": False}, "is_strict": {"type": "bool", "default": False}}
 
-    def execute(self, options: Result) -> Result:
+    def act(self, options: Result) -> Result:
         report = make_report(
             groups=self.variables["groups"],
             hosts=self.variables["ansible_play_hosts_all"],
@@ -50,15 +51,14 @@ class ActionModule(DecidingAction):
         return [self._summarize(), self._describe_old_clients([name for name in hosts if name in remaining], in_run), left_out]
 
     def _summarize(self) -> str:
-        hostvars, control_dir = self.variables["hostvars"], self.variable("sso_control_dir")
+        hostvars, places = self.variables["hostvars"], self.places
         run = SiteRun(
             reports={name: hostvars[name].get("__sso_host_summary") or {} for name in self._list_hosts("sso_servers", "sso_database", "sso_monitoring")},
             environment=str(self.variable("sso_environment")),
-            pki_dir=full_path(self.variable("sso_pki_dir", f"{control_dir}/pki")),
-            backup_dir=full_path(self.variable("sso_backup_dir")),
-            passphrase_file=full_path(self.variable("sso_backup_passphrase_file")),
-            rclone_config=full_path(self.variable("sso_snapshot_rclone_config") or f"{control_dir}/rclone.conf"),
-            program_dir=full_path(self.variable("sso_program_dir", f"{control_dir}/programs")),
+            key_file=places.key_file,
+            backup_dir=places.backup_dir,
+            rclone_config=full_path(self.variable("sso_snapshot_rclone_config") or f"{places.control_dir}/rclone.conf"),
+            program_dir=places.program_dir,
             listener_dir=full_path(self.variable("sso_event_directory")),
             own_prometheus=[name for name in self._list_hosts("sso_monitoring") if not _installs_prometheus(hostvars[name])],
             external_database=self.variable("sso_database_engine") == "external",

@@ -12,7 +12,6 @@ from __future__ import annotations
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import DecidingAction, Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import repeat_warnings, show_report
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.servers import describe_old_lists
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.changed_files import describe_changes
 
 
 class ActionModule(DecidingAction):
@@ -20,13 +19,11 @@ class ActionModule(DecidingAction):
 
     def execute(self, options: Result) -> Result:
         outcome = self._find_outcome() if options["shows_outcome"] else {}
-        lines, folder = list(outcome.get("lines", ())), self.variable("__sso_control_node", {})
+        lines = list(outcome.get("lines", ()))
         if outcome and (left_out := sorted(set(self.variables["ansible_play_hosts_all"]) - set(self.variables["ansible_play_hosts"]))):
             lines.append(f"this run has left out {', '.join(left_out)}, see above. Next, when that is corrected: run site.yml")
         if options["changes_servers"]:
             lines.append(describe_old_lists(clients=self.variables["groups"].get("sso_clients", ()), check_mode=self._task.check_mode))
-        if "listing" in folder:
-            lines += describe_changes(before=folder["listing"], notes=folder["notes"])
         lines += repeat_warnings("\n".join(lines))
         if outcome:
             return show_report(self, "\n".join(lines), outcome["heading"], outcome["errors"])

@@ -14,10 +14,11 @@ import time
 
 from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.action.server_info import add_slowness_warning
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import directory, old_folder, records
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import QUICK_SECONDS, login_seconds
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.password_action import PasswordAction
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.places import read_places
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import NOTHING_CHANGED
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_list
 from ansible_collections.holdfast.sso.plugins.plugin_utils._store import password
@@ -68,9 +69,7 @@ class ActionModule(PasswordAction):
 
     def _record_plan(self, progress: Progress, plan: Result) -> Result:
         """Returns a refusal if the run cannot ask a reader that it must ask."""
-        groups, directories = self.variables["groups"], self.find_directories()
-        program_dir = self.variables["hostvars"][groups["sso_servers"][0]].get("sso_program_dir") or f"{directories['control']}/programs"
-        readers = password.find_readers(groups=groups, readers=plan["readers"], pki_dir=directories["pki"], program_dir=full_path(program_dir))
+        readers = password.find_readers(groups=self.variables["groups"], readers=plan["readers"], recorded=self._read_records())
         found = {name: plan[name] for name in ("is_pending", "version", "summary")}
         self.record(progress, hosts=readers["hosts"], programs=readers["programs"], **found)
         if progress.discards:
@@ -79,3 +78,9 @@ class ActionModule(PasswordAction):
             readers=readers, has_accounts=bool(progress.accounts), accepted=progress.unchecked, units=plan["units"], is_pending=plan["is_pending"]
         )
         return self.judge(NOTHING_CHANGED, **verdict)
+
+    def _read_records(self) -> records.Records:
+        """This playbook needs no admin key. The server could as well lie about the readers, so no signature is checked."""
+        files, hostvars = directory.split_output(self.run_script(directory.READ_SCRIPT))[1], self.variables["hostvars"]
+        places = read_places(self.variable, hostvars[self.variables["inventory_hostname"]], hostvars[self.host])
+        return records.collect_records([*files.items(), *([] if directory.STATE in files else old_folder.read_records(places))], None)

@@ -83,7 +83,6 @@ class ActionModule(DecidingAction):
             database_address=self.variable("sso_database_address", ""),
             database_variables=hostvars[database_host] if database_host else {},
             backup_dir=full_path(self.variable("sso_backup_dir", f"{control_dir}/backup")),
-            pki_dir=full_path(self.variable("sso_pki_dir", f"{control_dir}/pki")),
             may_be_new=self.is_true("sso_environment_is_new"),
             added=[added, self.variable("sso_returning_server", "")],
             removed=self.variable("sso_removed_server", ""),

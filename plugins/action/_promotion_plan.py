@@ -17,23 +17,25 @@ import dataclasses
 import time
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import HostAction, Result
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import directory
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.backup_record import unpack_for_run
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.folder_action import FolderAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import refuse_without_lockstep
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.role_specs import argument_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import Request, choose_backup
+from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import choose_backup
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_list
 from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.checks import ASK_CLUSTER, PromotionPreflight
 from ansible_collections.holdfast.sso.plugins.plugin_utils._promotion.plan import PromotionPlan, list_refusals, must_test_activation, plan_promotion
 
 REFUSED = "the promotion was refused, and nothing was changed"
 
 
-class ActionModule(HostAction):
+class ActionModule(FolderAction):
     SPEC = {"only_check": {"type": "bool", "default": False}}
 
-    def execute(self, options: Result) -> Result:
+    def act(self, options: Result) -> Result:
         if refused := refuse_without_lockstep(self, self.variables):
             return refused
         if errors := argument_errors("master", "promote", self.variables, self._templar.template):
@@ -48,7 +50,7 @@ class ActionModule(HostAction):
             if dry_run.get("failed") and "problem" not in dry_run:
                 return dry_run
             promotion = dataclasses.replace(promotion, dry_run=dry_run)
-        if reasons := list_refusals(promotion, backup, full_path(self.variable("sso_backup_dir"))):
+        if reasons := list_refusals(promotion, backup, self.places.backup_dir if backup else ""):
             return refusal(reasons, REFUSED)
         play_hosts = self.variables["ansible_play_hosts"]
         return {
@@ -82,16 +84,15 @@ class ActionModule(HostAction):
         return promotion
 
     def _choose_backup(self, plan: PromotionPlan) -> Result:
-        request = Request(
+        """The new master has a copy of the present backup, so the control node needs none."""
+        unpack_for_run(self.files, [self.run_script(f"cat {directory.DIRECTORY}/{directory.BACKUP} || true")])
+        return choose_backup(
             key_id=next(iter(plan.missing_key_ids), plan.key_id),
-            directory=full_path(self.variable("sso_backup_dir")),
+            directories=self.backup_dirs,
             file=full_path(self.variable("sso_restore_file")),
             protection=self.variable("sso_restore_protection", ""),
-            passphrase_file=self.variable("sso_backup_passphrase_file"),
-            share_files=as_list(self.variable("sso_backup_share_files")),
-            identity_file=self.variable("sso_backup_identity_file", ""),
+            choose_openers=self.choose_openers,
         )
-        return choose_backup(request)
 
     def _ask_cluster(self, promotion: PromotionPreflight) -> PromotionPreflight:
         promotion = dataclasses.replace(promotion, cluster=self.run_script(f"{ASK_CLUSTER} || true").strip())

@@ -20,10 +20,13 @@ import time
 
 from ansible_collections.holdfast.sso.plugins.module_utils._api.polling import poll
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import layout
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.directory import EXPORT
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.recovery import recover_state
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import edit_session
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import refuse_without_lockstep, show_report
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.recovery_action import SSOCTL, RecoveryAction, refuse, require
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.environment_id import recovery_folder_errors
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.environment_id import foreign_folder_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import make_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import explain_proof
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_dict
@@ -96,7 +99,7 @@ class ActionModule(RecoveryAction):
     def try_unit(self) -> Result:
         openers = self.choose_openers()
         with self.scratch_place(needs_ssod=False):
-            self.give_openers(openers)
+            self.give_openers(openers, b"")
             done = self.try_shell(scratch.trial_command(openers), stdin="-")
         if done["rc"]:
             cause = f"(status {done['rc']}; journalctl -u {scratch.UNIT} there says more): {done['stderr'].strip()}"
@@ -113,14 +116,32 @@ class ActionModule(RecoveryAction):
         if self.is_check_mode and (groups := self._list_groups(proof)):
             self._display.warning(f"each server needs these Unix groups, or other names for them in sso_recover_principals: {', '.join(groups)}")
         report = show_report(self, f"recovering from {source if local_file(source) else fetched['source']}, which has the data of {fetched['taken_at']}")
-        self.register_host_variables({"__sso_unpacked": {"environment": checks.ENVIRONMENT_PART + proof["environment_id"], "taken_at": fetched["taken_at"]}})
+        self.register_host_variables(
+            {
+                "__sso_unpacked": {
+                    "environment": checks.ENVIRONMENT_PART + proof["environment_id"],
+                    "taken_at": fetched["taken_at"],
+                    "name": fetched["environment"],
+                }
+            }
+        )
         return report
 
     def _check_folder(self, proof: Result) -> list[str]:
-        return recovery_folder_errors(backup_dir=self.path("sso_backup_dir"), environment_id=proof["environment_id"])
+        return foreign_folder_errors(backup_dir=self.path("sso_backup_dir"), environment_id=proof["environment_id"])
 
     def _list_groups(self, proof: Result) -> list[str]:
         return checks.list_needed_groups(proof["principals"], as_dict(self.variable("sso_recover_principals")))
+
+    def find_state(self) -> Result:
+        """Choose the state of the recovered environment. The first certificate stores it on the servers."""
+        recovery = self.recovery
+        source, name = os.path.dirname(recovery["dump"]), self.result_of(recovery["master"], "__sso_unpacked").get("name", "")
+        with contextlib.suppress(OSError, ValueError, LookupError):
+            name = name or json.loads(pathlib.Path(source, "manifest.json").read_bytes())["environment"]
+        with edit_session(self.files) as session:
+            warnings = recover_state(session, self.wanted, os.path.join(source, EXPORT), name)
+        return {"warnings": [] if self.is_check_mode else warnings}  # check mode has not unpacked the snapshot
 
     def mark(self) -> Result:
         recovery = self.recovery
@@ -166,7 +187,7 @@ class ActionModule(RecoveryAction):
 
     def _open(self, engine: engines.Engine, *argv: str, stdin: str = "-") -> Result:
         openers = self.choose_openers()
-        self.give_openers(openers)
+        self.give_openers(openers, self.files.read(self.recovery["secret"]))
         return self.try_shell(scratch.opening_command(openers, engine.properties, *argv, "--database", engine.url), stdin)
 
     def publish(self, loaded: Result, found_groups: list[Result]) -> Result:

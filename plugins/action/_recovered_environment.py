@@ -28,7 +28,7 @@ class ActionModule(RecoveryAction):
         self.register_host_variables({"_sso_repairs": [*self.variable("_sso_repairs", []), repair]})
         return {"changed": repair["changed"]}
 
-    def judge(self, connections: list[Result], skipped_backup: list[str], may_lack_ssod: bool) -> Result:
+    def judge(self, connections: list[Result], may_lack_ssod: bool) -> Result:
         """Runs on the master. It returns a `Verdict` of _recovery/outcome.py. `connections` has the last answer of each server of the play."""
         answers = dict(zip(self.variables["ansible_play_hosts"], connections, strict=True))
         names = sorted(name for name, answer in answers.items() if "server" in answer or not may_lack_ssod)
@@ -36,7 +36,6 @@ class ActionModule(RecoveryAction):
             distribution=self.call("master_secret_distribution", servers=names, timeout=self.variable("sso_distribution_timeout", 10)),
             tested=self.call("server_info", everywhere=True, selftest=True),
             hosts={name: {"connected": answers[name], "undelivered": self.result_of(name, "__sso_undelivered")} for name in names},
-            skipped_backup=skipped_backup,
             health=self.try_ssoctl("check-health"),
         )
         return dataclasses.asdict(verdict)

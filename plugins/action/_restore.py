@@ -18,19 +18,16 @@ from __future__ import annotations
 import secrets
 import shlex
 
-from ansible.errors import AnsibleActionFail
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import HostAction, Result
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.nested_action import NestedAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.folder_action import FolderAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import read_openers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.passphrase_check import extract_check
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import backup_errors, snapshot_key_source
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_dict, as_list
 
-# The host removes the files after this many seconds, even if the run was killed.
-LIFETIME_SECONDS = 180
 
-
-class ActionModule(HostAction, NestedAction):
+class ActionModule(FolderAction):
     SPEC = {
         "backup": {"type": "dict", "required": True},
         "only_check": {"type": "bool", "default": False},
@@ -38,7 +35,7 @@ class ActionModule(HostAction, NestedAction):
         "make_snapshot_key": {"type": "bool", "default": False},
     }
 
-    def execute(self, options: Result) -> Result:
+    def act(self, options: Result) -> Result:
         backup = options["backup"]
         if options["is_optional"] and (not backup["exists"] or backup["openers"]["error"]):
             return {}
@@ -53,11 +50,13 @@ class ActionModule(HostAction, NestedAction):
         backup, kind = options["backup"], options["backup"]["openers"]["kind"]
         name = secrets.token_hex(8)  # promotions take no lock, so two of them may copy their files to one host
         path = f"/run/holdfast-restore-{name}.age"
-        openers = {f"/run/holdfast-credential-{name}-{number}": source for number, source in enumerate(backup["openers"]["files"])}
+        contents = read_openers(self.files, backup["openers"], extract_check(self.files.read(backup["file"])))
+        openers = {f"/run/holdfast-credential-{name}-{number}": content for number, content in enumerate(contents)}
         arguments = {"share_files": list(openers)} if kind == "share" else {f"{kind}_file": next(iter(openers))}
         try:
-            for target, source in {path: backup["file"], **openers}.items():
-                self._copy(source, target)
+            self.copy_secret(backup["file"], path, self.operator_of(self.host))  # in check mode, ssod tests the backup too
+            for target, content in openers.items():
+                self.send_secret(content, target, self.operator_of(self.host))
             result = self.call("_backup_check" if options["only_check"] else "master_secret_restore", path=path, **arguments)
             if options["make_snapshot_key"] and "restored" in result:
                 result["changed"] |= self._make_snapshot_key(backup, next(iter(openers)))
@@ -65,20 +64,13 @@ class ActionModule(HostAction, NestedAction):
         finally:
             self.run_script(shlex.join(["rm", "-f", path, *openers]))
 
-    def _copy(self, source: str, target: str) -> None:
-        """In check mode, ssod tests the backup too."""
-        arguments = {"src": source, "dest": target, "owner": self.operator_of(self.host), "lifetime": LIFETIME_SECONDS}
-        result = self.run_nested("holdfast.sso._secret_copy", arguments, self.variables, self._connection, check_mode=False)
-        if result.get("failed"):
-            raise AnsibleActionFail(result["msg"])
-
     def _make_snapshot_key(self, backup: Result, opener: str) -> bool:
         """Returns whether it has changed the key. Without one, only snapshots fail. The report of the promotion says so."""
         source = snapshot_key_source(
             backup=backup,
             recipients=as_list(self.variable("sso_backup_recipients")),
             shares=as_dict(self.variable("sso_backup_shares")),
-            directory=full_path(self.variable("sso_backup_dir")),
+            directory=self.places.backup_dir,
             recorded=self.call("master_secret_info").get("secret", {}).get("backup"),
         )
         if not source:

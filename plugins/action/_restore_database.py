@@ -21,9 +21,11 @@ import time
 from ansible_collections.holdfast.sso.plugins.module_utils._api.polling import poll
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import layout
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod.environment import RESTORE_NOTE
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.backup_record import run_backup_dir
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.recovery_action import RecoveryAction, refuse, require
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import make_directories
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import find_runner
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import STANDBY_TOPOLOGY
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.snapshot_places import parse_places
 from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery import files, restore_plan, restore_snapshot, scratch
@@ -53,7 +55,7 @@ class ActionModule(RecoveryAction):
     @property
     def kept_secret(self) -> str:
         """The snapshot's encrypted backup stays here until the restore is complete, because a later run does not open the snapshot again."""
-        return f"{self.path('sso_backup_dir')}/.restoring/secret.age"
+        return f"{run_backup_dir() if find_runner() else self.places.backup_dir}/.restoring/secret.age"
 
     def plan(self) -> Result:
         plan = restore_plan.plan_restore(
@@ -109,7 +111,7 @@ class ActionModule(RecoveryAction):
         """Returns the `host` that opens the dump, and converts it to SQLite. A dump of PostgreSQL needs a host with PostgreSQL."""
         dump, present = self.path("sso_recover_dump"), self.variables["ansible_play_hosts"]
         engine, beside = files.read_dump_kind(dump).partition(" ")[0], os.path.join(os.path.dirname(dump), "secret.age")
-        newest = [each["path"] for each in files.list_secret_backups(self.path("sso_backup_dir"))][-1:]
+        newest = [each["path"] for each in files.list_secret_backups(*self.backup_dirs)][-1:]
         secret = self.path("sso_recover_secret") or (beside if os.path.isfile(beside) else "".join(newest))
         databases = sorted(set(self.variables["groups"].get("sso_database", ())) & set(present)) if engine == "postgresql" else []
         host = self.variable("sso_drill_host") or [*databases, self.restore["server"]][0]
@@ -144,7 +146,7 @@ class ActionModule(RecoveryAction):
             attempts = self.result_of(restore["server"], "__sso_copies")["results"]
             faults, secret = [each["fault"] for each in attempts if "fault" in each], self.kept_secret
             if "opened" not in attempts[-1]:
-                advice = restore_snapshot.advise_on_bad_copies(faults, chosen["previous"], self.variable("sso_backup_passphrase_file"))
+                advice = restore_snapshot.advise_on_bad_copies(faults, chosen["previous"], self.choose_openers("passphrase")["files"])
                 refuse([*faults, *chosen["unread"], advice], NOTHING_CHANGED)
             opened, warnings = attempts[-1]["opened"], [*faults, *chosen["unread"]]
             origin = {"source": f"the snapshot {attempts[-1]['label']}", "taken_at": opened["answer"]["manifest"]["made_at"], "warnings": warnings}
@@ -203,7 +205,7 @@ class ActionModule(RecoveryAction):
         else:
             refuse([info.get("msg") or info["server"]["sentence"]], f"the SSO database is filled, but {self.host} does not reach it. Run this again")
         own = [note["backup"]] if os.path.isfile(note["backup"]["path"]) else []
-        backups = [*own, *reversed(files.list_secret_backups(self.path("sso_backup_dir")))]
+        backups = [*own, *reversed(files.list_secret_backups(*self.backup_dirs))]
         needed = [*note["key_ids"], *self.restore["environments"][note["environment_id"]]["key_ids"]]
         chosen = restore_plan.choose_backups(backups, needed, info["server"]["held_key_ids"])
         restored = [self.restore_secret(each["path"], each["protection"]) for each in chosen]

@@ -2,11 +2,7 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prints the TLS files of a host with its shell. A module would take several times as long, mostly to be packed and started.
-
-Returns the permissions and the content of each file that exists. For a file whose name ends with `.key`, it returns only the public key. If
-the host has no `openssl`, it returns no content for it. For a backup, whose name ends with `.age`, it returns only the beginning of the
-header, in base64.
+"""Prints the permissions and the content of a host's TLS files. Of a private key, it prints only the public half.
 
 Options:
   paths  The files.
@@ -17,35 +13,14 @@ Result:
 
 from __future__ import annotations
 
-import shlex
 import typing as t
 
 from ansible.errors import AnsibleActionFail
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import ask_patiently
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import ShellAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.tls_files import make_script
 
 SPEC = {"paths": {"type": "list", "elements": "str", "required": True}}
-# plugin_utils/_folder/ownership.py reads this form. The directory of the backup belongs to the operator, so root follows no link there.
-SCRIPT = """for file in {paths}; do
-  [ -e "$file" ] || continue
-  case $file in *.age | *.age.about.json) [ ! -L "$file" ] || continue ;; esac
-  stat --format '== %a %U %G %n' "$file"
-  case $file in
-    *.key) ! grep -q -x -e '-----BEGIN PRIVATE KEY-----' "$file" || openssl pkey -in "$file" -pubout </dev/null ;;
-    *.age) head -c 110 "$file" | base64 ;;
-    *) cat "$file" ;;
-  esac
-  echo
-done
-"""
-
-
-def quote_path(path: str) -> str:
-    return "~/" + shlex.quote(path[2:]) if path.startswith("~/") else shlex.quote(path)
-
-
-def make_script(paths: t.Iterable[str]) -> str:
-    return SCRIPT.format(paths=" ".join(map(quote_path, paths)))
 
 
 class ActionModule(ShellAction):

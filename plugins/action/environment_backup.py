@@ -16,6 +16,8 @@ import shutil
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import ABOUT_SUFFIX
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.directory import EXPORT
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import read_session
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.local_action import ControlNodeAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import refuse_without_lockstep
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import (
@@ -24,8 +26,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import 
     make_directories,
     sync_path,
 )
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import lasting_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.runner import LastingFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import dump_directory_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.environment_backup import (
     SECRET_FILE,
@@ -63,7 +64,7 @@ class ActionModule(ControlNodeAction):
             raise ControlNodeFileError(f"{error.filename or options['directory']} cannot be used: {error.strerror}") from None
 
     def _begin(self, parent: pathlib.Path, engine: str, hosts: dict[str, t.Any]) -> dict[str, t.Any]:
-        if errors := dump_errors(engine, hosts) + lasting_errors([LastingFile("the dump", str(parent))]):
+        if errors := dump_errors(engine, hosts) + dump_directory_errors(str(parent)):
             return refusal(errors)
         now = datetime.datetime.now(datetime.UTC)
         directory = parent / (next_dump_name(now, (each.name for each in parent.glob("*Z"))) + INCOMPLETE_SUFFIX)
@@ -87,6 +88,8 @@ class ActionModule(ControlNodeAction):
             sync_path(pair.dump_path)  # Ansible has fetched it, and does not sync
             for suffix in ("", ABOUT_SUFFIX):
                 files.write_private(os.path.join(pair.directory, SECRET_FILE + suffix), files.read(pair.secret["path"] + suffix))
+            if (session := read_session(files)).sealed:
+                files.write_private(os.path.join(pair.directory, EXPORT), session.export())
             manifest = json.dumps(pair.manifest(os.path.getsize(pair.dump_path)), indent=4)
             files.write_private(os.path.join(pair.directory, "manifest.json"), f"{manifest}\n".encode())
             os.rename(pair.directory, final_name)

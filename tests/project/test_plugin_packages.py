@@ -23,6 +23,7 @@ PACKAGES = [
     "plugin_utils._model",
     "plugin_utils._pki",
     "plugin_utils._folder",
+    "plugin_utils._admin",
     "plugin_utils._checks",
     "plugin_utils._database",
     "plugin_utils._cluster",

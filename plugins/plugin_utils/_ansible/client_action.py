@@ -6,11 +6,13 @@
 
 """The base of the actions of the roles client and password. These roles run without the defaults of the other roles."""
 
+import functools
 import typing as t
 
 from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import HostAction, Result
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import find_directories
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.vault import AnsibleVault
 
 
 class ClientAction(HostAction):
@@ -19,11 +21,9 @@ class ClientAction(HostAction):
         of_play = "" if "sso_operator" in self.variables["hostvars"][self.variables["inventory_hostname"]] else self.variable("sso_operator")
         return str(self.variables["hostvars"][host].get("sso_operator") or of_play or "root")
 
-    def find_directories(self) -> dict[str, str]:
-        """The `control` and `pki` directories of the environment."""
-        own = {name: str(self.variable(name, "")) for name in ("sso_control_dir", "sso_pki_dir", "sso_environment")}
-        servers = self.variables["groups"].get("sso_servers", ())
-        return find_directories(name=self.variables["inventory_hostname"], servers=servers, hostvars=self.variables["hostvars"], own=own)
+    @functools.cached_property
+    def files(self) -> ControlNodeFiles:
+        return ControlNodeFiles(AnsibleVault(self._loader))
 
     def try_command(self, argv: t.Sequence[str], *, seconds: int, stdin: str | None = None) -> Result:
         """Return the command's `rc`, `stdout` and `stderr`. If the host does not run it in time, return only the reason, in `msg`."""

@@ -6,6 +6,7 @@
 
 """The base of the actions of the role recovery. Each task names a step, which is a method. The steps share the scratch place of a host."""
 
+import base64
 import contextlib
 import dataclasses
 import json
@@ -18,15 +19,16 @@ import typing as t
 from ansible import constants as C
 from ansible_collections.holdfast.sso.plugins.module_utils._api.polling import poll
 from ansible_collections.holdfast.sso.plugins.module_utils._ssod import layout
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import HostAction, Result
-from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.nested_action import NestedAction
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.folder_action import SECRET_SECONDS
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.pki_action import PkiAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.failover import master_is_active
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import make_directories
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import choose_openers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import make_directories, private_file
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import read_openers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.passphrase_check import extract_check
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import explain_proof
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.variables import as_list
 from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery import scratch
 from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.files import PROGRAMS, hash_file, name_unpacked_dir
 from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.snapshot_source import local_file
@@ -35,8 +37,8 @@ SSOCTL = f"{layout.CURRENT}/bin/ssoctl"
 SCRATCH_SSOCTL = f"{scratch.PLACE}/ssod/current/bin/ssoctl"
 PLACE_OPTIONS: Result = {"path": scratch.PLACE, "credentials": scratch.CREDENTIALS, "unit": scratch.UNIT}
 MASTER_SECONDS = 120
-# The host removes these files by itself, even if the run was killed. rclone reads its files when it starts, so a download may take longer.
-OPENER_SECONDS, RCLONE_SECONDS = 180, 600
+# The host removes the files of rclone after this time, even if the run was killed. rclone reads them at its start, so a download may take longer.
+RCLONE_SECONDS = 600
 
 
 class StepError(Exception):
@@ -69,13 +71,13 @@ class Opened:
     fetch: Result = dataclasses.field(default_factory=dict)
 
 
-class RecoveryAction(HostAction, NestedAction):
+class RecoveryAction(PkiAction):
     """The option `step` names the method that runs. The other options are its arguments."""
 
     def read_options(self) -> Result:
         return dict(self._task.args)
 
-    def execute(self, options: Result) -> Result:
+    def act(self, options: Result) -> Result:
         # A step writes only to temporary places in check mode. No diff may show a file.
         self.is_check_mode, self._task.check_mode, self._task.diff = self._task.check_mode, False, False
         try:
@@ -93,19 +95,7 @@ class RecoveryAction(HostAction, NestedAction):
 
     @property
     def unpacked_dir(self) -> str:
-        return name_unpacked_dir(C.DEFAULT_LOCAL_TMP, self.path("sso_backup_dir"))
-
-    @property
-    def default_protection(self) -> str:
-        return "recipients" if self.variable("sso_backup_identity_file") or self.variable("sso_backup_share_files") else "passphrase"
-
-    def choose_openers(self, protection: str = "") -> Result:
-        return choose_openers(
-            protection=protection or self.default_protection,
-            passphrase_file=self.variable("sso_backup_passphrase_file"),
-            share_files=as_list(self.variable("sso_backup_share_files")),
-            identity_file=self.variable("sso_backup_identity_file", ""),
-        )
+        return name_unpacked_dir(C.DEFAULT_LOCAL_TMP, self.places.backup_dir)
 
     def run_task(self, action: str, **arguments: t.Any) -> Result:
         """Run another action, which must succeed. Its files must not pass through our temporary directory, nor ours through its own.
@@ -235,10 +225,11 @@ class RecoveryAction(HostAction, NestedAction):
             index_url=self.variable("sso_index_url", ""),
         )
 
-    def give_openers(self, openers: Result) -> None:
-        """The copies expire, so call this just before each unit."""
-        for source, name in zip(openers["files"], scratch.name_openers(openers), strict=True):
-            self.run_task("holdfast.sso._secret_copy", src=source, dest=f"{scratch.CREDENTIALS}/{name}", owner="root", lifetime=OPENER_SECONDS)
+    def give_openers(self, openers: Result, backup: bytes) -> None:
+        """The copies expire, so call this just before each unit. `backup` is the beginning of the age file that they must open."""
+        for content, name in zip(read_openers(self.files, openers, extract_check(backup)), scratch.name_openers(openers), strict=True):
+            with private_file(content) as source:
+                self.run_task("holdfast.sso._secret_copy", src=source, dest=f"{scratch.CREDENTIALS}/{name}", owner="root", lifetime=SECRET_SECONDS)
 
     def give_remotes(self, sources: t.Sequence[str]) -> None:
         """Let this host read those of the sources that are remotes of rclone."""
@@ -279,9 +270,13 @@ class RecoveryAction(HostAction, NestedAction):
             opened = self._prove(fetched["file"], engine="snapshot", ssoctl=ssoctl, protection=protection, secret="", keeps_files=keeps_files, began=began)
             return dataclasses.replace(opened, fetch=fetch)
 
+    def _read_identity(self, snapshot: str) -> bytes:
+        """Return the age file in line 2 of a snapshot, which its passphrase opens."""
+        return base64.b64decode(json.loads(self.run_script(f"sed -n '2{{p;q}}' {shlex.quote(snapshot)}"))["identity"] or "")
+
     def _prove(self, file: str, *, engine: str, ssoctl: str, protection: str, secret: str, keeps_files: bool, began: float) -> Opened:  # noqa: PLR0913
         openers = self.choose_openers(protection)
-        self.give_openers(openers)
+        self.give_openers(openers, self.files.read(secret) if secret else self._read_identity(file))
         carry_seconds = round(time.monotonic() - began, 2)
         command = scratch.proof_command(openers, file=file, engine=engine, ssoctl=ssoctl, sample=int(self.variable("sso_drill_sample")))
         done = self.try_shell(f"mkdir -m 700 {scratch.PLACE}/unpacked\n{command}" if keeps_files else command)

@@ -45,7 +45,6 @@ class EnvironmentPreflight:
     parts: t.Mapping[str, t.Sequence[str]] | None = None
     silent: t.Sequence[str] = ()
     backup_dir: str = ""
-    pki_dir: str = ""
     may_be_new: bool = False
     restores_database: bool = False
     lost: t.Sequence[str] = ()
@@ -88,7 +87,7 @@ class EnvironmentPreflight:
     @property
     def survey(self) -> Survey:
         holders = [name for name, info in self.server_infos.items() if (info.get("server") or {}).get("key_id")]
-        return Survey(self.groups, self.parts or {}, self.engine, [*self.unreachable, *self.silent], self.backup_dir, self.may_be_new, holders, self.pki_dir)
+        return Survey(self.groups, self.parts or {}, self.engine, [*self.unreachable, *self.silent], self.backup_dir, self.may_be_new, holders)
 
     @property
     def is_new(self) -> bool:

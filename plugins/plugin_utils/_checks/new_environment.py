@@ -10,10 +10,8 @@ import dataclasses
 import glob
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import common_name
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.environment_id import GUIDE, OWN_FOLDER
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import Groups
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import read_issued
 
 RESTORE = "run restore_database.yml (docs/runbooks/database-lost.md)"
 
@@ -35,7 +33,6 @@ class Survey:
     backup_dir: str = ""
     is_new: bool = False
     key_holders: t.Collection[str] = ()
-    pki_dir: str = ""
 
     def having(self, *wanted: str) -> list[str]:
         return sorted(name for name, parts in self.parts.items() if set(wanted) & set(parts))
@@ -90,24 +87,15 @@ def new_environment_errors(survey: Survey) -> t.Iterator[str]:
 def _used_folder_errors(survey: Survey) -> t.Iterator[str]:
     """New servers cannot ask an external database yet, and it may have the folder's environment. The role master decides then."""
     silent = [name for name in survey.silent if name in survey.groups.get("sso_servers", ())]
-    if not (survey.is_database_new or survey.is_new or silent) or not (use := _describe_use_of_folder(survey)):
+    if not (survey.is_database_new or survey.is_new or silent) or not (survey.backup_dir and glob.glob(f"{glob.escape(survey.backup_dir)}/*.age")):
         return
     if silent and not survey.is_new:
         yield f"{', '.join(silent)} did not answer, and may have the environment of this folder. If so, bring the host back, and {RESTORE}"
     yield (
-        f"the run would begin a new environment, but {use}. If its hosts are lost, run recover.yml to get the values back"
+        f"the run would begin a new environment, but {survey.backup_dir} has backups of an existing one. If its hosts are lost, run"
+        " recover.yml to get the values back"
         f" (docs/operations/recovery.md). A new environment never gets the CA or the passphrase of another one. So to begin one, {OWN_FOLDER} ({GUIDE})"
     )
-
-
-def _describe_use_of_folder(survey: Survey) -> str:
-    """What shows that an environment has used the folder, or "". An interrupted first run has certified only hosts of this inventory."""
-    if survey.backup_dir and glob.glob(f"{glob.escape(survey.backup_dir)}/*.age"):
-        return f"{survey.backup_dir} has backups of an existing one"
-    certified = {common_name(each.subject).lower() for each in read_issued(survey.pki_dir).values()} if survey.pki_dir else set()
-    if certified and certified.isdisjoint(name.lower() for hosts in survey.groups.values() for name in hosts):
-        return f"the CA in {survey.pki_dir} belongs to an existing one, with the host {min(certified)}"
-    return ""
 
 
 def _have(names: t.Sequence[str], limit: int = 10) -> str:

@@ -4,13 +4,12 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides whether a host can be a client, and where the control node has its files."""
+"""Decides whether a host can be a client."""
 
 import dataclasses
 import os
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.platforms import HostPlatform, platform_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.names import certificate_name_errors
 
@@ -24,7 +23,6 @@ class Survey:
     msg: str = ""
     # The member `host` of the result of the module host_state. It is empty in a test with sso_mock_values.
     found: t.Mapping[str, t.Any] = dataclasses.field(default_factory=dict)
-    directories: t.Mapping[str, str] = dataclasses.field(default_factory=dict)
     # An SSO server has ssoctl and a certificate already.
     needs_ssoctl: bool = False
     is_set_up: bool = False
@@ -35,15 +33,13 @@ class Survey:
 
 @dataclasses.dataclass(frozen=True)
 class Client:
-    """`platform` is from the module host_state. `pki_dir` is empty if the certificates come from another CA."""
+    """`platform` is from the module host_state."""
 
     name: str
     has_servers: bool
     platform: t.Mapping[str, t.Any]
     is_set_up: bool
     runs_ssod: bool
-    pki_dir: str
-    check_mode: bool
     missing_group: str = ""
 
 
@@ -52,22 +48,6 @@ def list_template_directories(inventory_dir: str, search_path: t.Sequence[str]) 
     beside_inventory = [os.path.dirname(inventory_dir), inventory_dir] if inventory_dir else []
     bases = [os.getcwd(), *beside_inventory, *search_path[-1:]]
     return [*(os.path.join(base, "templates") for base in bases), os.getcwd()]
-
-
-def find_directories(*, name: str, servers: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], own: t.Mapping[str, str]) -> dict[str, str]:
-    """The `control` and `pki` directories of the environment. `own` has the host's variables, with those of the play, or empty texts.
-
-    A client may come from a second inventory, and then has another `inventory_dir`. So what an inventory says counts as a server sees it.
-    """
-    of_host, of_server = hostvars[name], hostvars[servers[0] if servers else name]
-
-    def choose(variable: str, own_default: str) -> str:
-        is_set_by_play = full_path(own[variable]) not in ("", full_path(of_host.get(variable) or own_default))
-        return str(own[variable] if is_set_by_play else of_server.get(variable) or of_host.get(variable) or "")
-
-    default = f"~/.config/holdfast/{own['sso_environment'] or of_server.get('sso_environment') or 'default'}"
-    control = choose("sso_control_dir", default) or default
-    return {"control": full_path(control), "pki": full_path(choose("sso_pki_dir", f"{own['sso_control_dir']}/pki") or f"{control}/pki")}
 
 
 def client_errors(client: Client) -> list[str]:
@@ -80,7 +60,4 @@ def client_errors(client: Client) -> list[str]:
         errors.append(f"sso_client_group is {client.missing_group}, and {client.name} has no such group: create it first")
     if client.runs_ssod:
         errors.append(f"{client.name} is still an SSO server, and may have the master secret: put it into sso_servers, and run remove_server.yml first")
-    # The role pki would make a new CA.
-    if client.pki_dir and not client.check_mode and not os.path.isfile(f"{client.pki_dir}/ca.pem"):
-        errors.append(f"this control node has no CA in {client.pki_dir}: run site.yml without --limit, or set sso_control_dir")
     return errors

@@ -9,8 +9,9 @@
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.records import Records, list_client_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate, load_first, read_client_copies
+from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate, load_first
 
 
 def removal_errors(name: str, servers: t.Sequence[str], asked: str) -> list[str]:
@@ -22,16 +23,16 @@ def removal_errors(name: str, servers: t.Sequence[str], asked: str) -> list[str]
     return [] if asked else ["no server reaches the SSO database, so nothing can be revoked: bring it back first"]
 
 
-def list_known_certificates(name: str, pki_dir: str, on_host: str) -> list[t.Any]:
+def list_known_certificates(name: str, recorded: Records, on_host: str) -> list[t.Any]:
     """The SSO database may have more. A stolen host may show the certificate of another one, which must stay valid."""
     own = [each for each in load_first(on_host.encode(errors="replace")) if ca.has_dns_name(each, name)]
-    return [identify_certificate(each) for each in (*read_client_copies(pki_dir, name), *own)]
+    return [identify_certificate(each) for each in (*list_client_certificates(recorded, name), *own)]
 
 
-def find_former_certificates(*, removed: t.Sequence[t.Mapping[str, t.Any]], pki_dir: str) -> dict[str, str]:
+def find_former_certificates(*, removed: t.Sequence[t.Mapping[str, t.Any]], recorded: Records) -> dict[str, str]:
     """A certificate for each key that these servers had as clients, and that is not revoked."""
     revoked = {one["key"] for each in removed for one in each.get("revoked") or ()}
-    copies = {certificate_key_hash(one): one for each in removed for one in read_client_copies(pki_dir, each["name"])}
+    copies = {certificate_key_hash(one): one for each in removed for one in list_client_certificates(recorded, each["name"])}
     return {key: ca.certificate_to_pem(each) for key, each in copies.items() if key not in revoked}
 
 

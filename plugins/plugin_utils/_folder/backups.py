@@ -6,7 +6,6 @@
 
 """Finds the backups of the master secret, and the shares that open them, on the control node."""
 
-import hashlib
 import json
 import pathlib
 import typing as t
@@ -16,38 +15,30 @@ from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import
 Fields = t.Mapping[str, t.Any]
 
 
-def list_backups(directory: str, key_id: str | None) -> list[dict[str, t.Any]]:
+def list_backups(directories: t.Sequence[str], key_id: str | None) -> list[dict[str, t.Any]]:
     """The backups that contain this secret, the newest last."""
     backups = []
-    for about_path, about in read_descriptions(directory, f"*.age{ABOUT_SUFFIX}", {"key_ids", "made_at", "sha256", "protection"}):
+    for about_path, about in read_descriptions(directories, f"*.age{ABOUT_SUFFIX}", {"key_ids", "made_at", "sha256", "protection"}):
         path = about_path.removesuffix(ABOUT_SUFFIX)
         if key_id in about["key_ids"] and pathlib.Path(path).is_file():
             backups.append({"path": path, "recipients": about.get("recipients", [])} | {name: about[name] for name in ("made_at", "sha256", "protection")})
     return backups
 
 
-def find_backup(directory: str, key_id: str | None, sha256: str, recipients: t.Sequence[str]) -> str | None:
-    """The path of the unaltered backup with this checksum, if it is for these recipients. Without recipients, it must have a passphrase."""
-    wanted = (sha256, "recipients" if recipients else "passphrase", list(recipients))
-    paths = [each["path"] for each in list_backups(directory, key_id) if (each["sha256"], each["protection"], each["recipients"]) == wanted]
-    return next((path for path in paths if hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest() == sha256), None)
-
-
-def find_shares_recipient(directory: str, shares: Fields) -> str | None:
-    """The age recipient of the newest shares, if they have these holders and this threshold. Earlier shares are retired."""
-    newest = (list_escrows(directory) or [{}])[-1]
-    return newest["recipient"] if (newest.get("holders"), newest.get("threshold")) == (shares["holders"], int(shares["threshold"])) else None
-
-
 def list_escrows(directory: str) -> list[Fields]:
     """The descriptions of all sets of shares, the newest last."""
-    return [escrow for _path, escrow in read_descriptions(directory, "escrow-*.json", {"holders", "threshold", "made_at", "recipient"})]
+    return [escrow for _path, escrow in read_descriptions([directory], "escrow-*.json", {"holders", "threshold", "made_at", "recipient"})]
 
 
-def read_descriptions(directory: str, pattern: str, required: set[str]) -> list[tuple[str, Fields]]:
-    """Paths and contents, the newest last. A damaged file describes nothing."""
+def fits_shares(escrow: Fields, shares: Fields) -> bool:
+    """Whether the described shares have the holders and the threshold of sso_backup_shares."""
+    return bool(escrow) and (escrow["holders"], str(escrow["threshold"])) == (shares.get("holders"), str(shares.get("threshold")))
+
+
+def read_descriptions(directories: t.Sequence[str], pattern: str, required: set[str]) -> list[tuple[str, Fields]]:
+    """Paths and contents, the newest last. Of two copies, that in the first directory is last. A damaged file describes nothing."""
     found = []
-    for path in sorted(pathlib.Path(directory).glob(pattern)):
+    for path in (path for directory in reversed(directories) for path in sorted(pathlib.Path(directory).glob(pattern))):
         try:
             content = json.loads(path.read_bytes())
         except ValueError:

@@ -4,36 +4,37 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Finds the backups of other environments in the control node's folder. A folder belongs to one environment's id, whatever its name is."""
+"""Finds the backups of other environments on the control node. A folder belongs to one environment's id, whatever its name is."""
 
 import os
-import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_history import list_folder_backups
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import ABOUT_SUFFIX
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups import read_descriptions
 
-HEADING = "this folder has the files of another environment"
-GUIDE = "docs/operations/control-node.md#one-folder-for-each-environment"
+GUIDE = "docs/operations/control-node.md#one-key-for-each-environment"
 OWN_FOLDER = "give this environment a folder of its own, with another name in sso_environment or with sso_control_dir"
 
 
-def shared_folder_errors(backup_dir: str, environment_ids: t.Collection[str]) -> list[str]:
-    """Why the hosts of these environments must not use the folder. Empty if no id is known."""
-    backups = list_folder_backups(backup_dir)
-    others = {path: source.environment_id for path, source in backups.items() if source.environment_id not in environment_ids}
-    if not environment_ids or not others:
+def list_owners(backup_dir: str) -> dict[str, str]:
+    """Return the environment of each backup that a playbook has copied to the folder. People may keep other backups there too."""
+    described = read_descriptions([backup_dir], f"*.age{ABOUT_SUFFIX}", {"environment_id", "made_at", "sha256"})
+    named = ((os.path.basename(path).removesuffix(ABOUT_SUFFIX), about) for path, about in described)
+    return {name: str(about["environment_id"]) for name, about in named if name.endswith(f"-{str(about['sha256'])[:8]}.age")}
+
+
+def shared_folder_errors(backup_dir: str, environment_id: str) -> list[str]:
+    if not (others := [name for name, owner in list_owners(backup_dir).items() if owner != environment_id]):
         return []
     return [
-        f"these hosts have the environment {', '.join(sorted(environment_ids))}, and {backup_dir} has backups of"
-        f" {', '.join(sorted(set(others.values())))}: {', '.join(map(os.path.basename, others))}",
-        f"if the other environment is in use, the two must not share a CA or a passphrase. Next: separate them ({GUIDE})",
+        f"these hosts have the environment {environment_id}, and {backup_dir} has backups of another one: {', '.join(others)}",
+        "if the other environment is in use, the two must not share a CA or a passphrase. Next: separate them (docs/operations/upgrade.md)",
         "if the other environment is gone, move these backups and their files .about.json out of the folder",
-        "if these hosts should have the values of the other environment, run recover.yml on empty hosts (docs/operations/recovery.md)",
     ]
 
 
-def recovery_folder_errors(*, backup_dir: str, environment_id: str) -> list[str]:
-    """Why a recovered environment must not get the CA of this folder. A folder that it has shared before stops no recovery."""
-    owners = {source.environment_id for source in list_folder_backups(backup_dir).values()}
+def foreign_folder_errors(*, backup_dir: str, environment_id: str) -> list[str]:
+    """Why new hosts of this environment must not get the CA that belongs to this folder."""
+    owners = set(list_owners(backup_dir).values())
     if not owners or environment_id in owners:
         return []
     return [f"this is the environment {environment_id}, and {backup_dir} belongs to {', '.join(sorted(owners))}: {OWN_FOLDER} ({GUIDE})"]

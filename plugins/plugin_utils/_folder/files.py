@@ -7,7 +7,6 @@
 """The environment's files on the control node. Files that ansible-vault has encrypted are read and written like all others."""
 
 import contextlib
-import glob
 import os
 import subprocess
 import tempfile
@@ -18,8 +17,6 @@ from ansible_collections.holdfast.sso.plugins.module_utils._host.files import sy
 
 SHARED_MEMORY_DIR = "/dev/shm"  # noqa: S108  only as the parent of a private temporary directory
 VAULT_HEADER = b"$ANSIBLE_VAULT;"
-# The secret files of an environment, relative to the directory of its CA.
-SECRET_FILES = ("*.key", "../backup/passphrase*", "../programs/*/client.key", "../rclone.conf")
 
 
 class ControlNodeFileError(Exception):
@@ -53,6 +50,16 @@ class ControlNodeFiles:
         """Whether secret files are written encrypted."""
         return self._vault.has_password
 
+    def exists(self, path: str) -> bool:
+        """Unlike os.path.exists, this never calls a file missing because the user may not look for it."""
+        try:
+            os.stat(path)
+        except FileNotFoundError, NotADirectoryError:
+            return False
+        except OSError as error:
+            raise ControlNodeFileError(f"{path} cannot be read: {error.strerror}") from None
+        return True
+
     def is_encrypted(self, path: str) -> bool:
         """Whether ansible-vault has encrypted the file."""
         return _read_file(path).startswith(VAULT_HEADER)
@@ -72,24 +79,17 @@ class ControlNodeFiles:
             raise ControlNodeFileError(f"{path}: {error}") from None
 
     def write_secret(self, path: str, content: bytes, like: str) -> None:
-        """Write a private file. If this run has a vault password, the file is encrypted with the same one as `like`.
-
-        `like` is the key of the CA, even if that is missing. Without a vault password, no secret file of its folder may be encrypted.
-        """
+        """Write a private file. If this run has a vault password, the file is encrypted, with the same one as the file `like` if that has one."""
         _write_atomically(path, self._encrypt_if_possible(path, content, like), 0o600)
 
     def require_encryptable(self, path: str, like: str) -> None:
-        """Refuse, as `write_secret` would, if the vault password is missing or cannot be chosen. Writes nothing."""
+        """Refuse, as `write_secret` would, if the vault password cannot be chosen. Writes nothing."""
         self._encrypt_if_possible(path, b"", like)
 
     def _encrypt_if_possible(self, path: str, content: bytes, like: str) -> bytes:
         if not self.has_password:
-            if encrypted := _find_encrypted_neighbour(path, like):
-                raise ControlNodeFileError(
-                    f"refused: {path} would be plain text, although {encrypted} is encrypted with ansible-vault. Add --vault-password-file FILE"
-                )
             return content
-        other = _read_file(like) if os.path.exists(like) else b""
+        other = _read_file(like) if self.exists(like) else b""
         try:
             return self._vault.encrypt(content, other if other.startswith(VAULT_HEADER) else None)
         except VaultPasswordError as error:
@@ -103,45 +103,28 @@ class ControlNodeFiles:
         """Write a file that only its owner may read. It is never encrypted."""
         _write_atomically(path, content, 0o600)
 
-    def copy(self, source: str, path: str) -> None:
-        """Write a file with the content and the mode of another one. An encrypted file stays encrypted."""
-        _write_atomically(path, _read_file(source), os.stat(source).st_mode & 0o777)
-
     def write_with_umask(self, path: str, content: bytes) -> None:
         """Write a file whose readers the user's umask decides."""
         umask = os.umask(0o077)
         os.umask(umask)
         _write_atomically(path, content, 0o666 & ~umask)
 
-    @contextlib.contextmanager
-    def decrypted_path(self, path: str) -> t.Iterator[str]:
-        """The path of a file with the decrypted content. If the file at `path` is not encrypted, this is `path`. If it is encrypted, this
-        is a private copy that is deleted afterwards. The copy is in memory if this host has /dev/shm.
-
-        The copy has the same name as the file, because the module `copy` uses this name if the destination is a directory.
-        """
-        if not self.is_encrypted(path):
-            yield path
-            return
-        content = self.read(path)
-        directory = tempfile.mkdtemp(prefix="holdfast-", dir=SHARED_MEMORY_DIR if os.path.isdir(SHARED_MEMORY_DIR) else None)
-        # The shell removes the directory when its input ends. That also happens if this process is killed, for example by Ctrl-C.
-        remover = ["/bin/sh", "-c", 'read -r _; rm -rf "$1"', "sh", directory]
-        with subprocess.Popen(remover, stdin=subprocess.PIPE, start_new_session=True):  # noqa: S603  a fixed script
-            copy = os.path.join(directory, os.path.basename(path))
-            with open(os.open(copy, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
-                stream.write(content)
-            yield copy
+    def decrypted_path(self, path: str) -> t.ContextManager[str]:
+        """Give the path of a file with the decrypted content. It has the same name, because the module `copy` may use that."""
+        return private_file(self.read(path), os.path.basename(path)) if self.is_encrypted(path) else contextlib.nullcontext(path)
 
 
-def _find_encrypted_neighbour(path: str, like: str) -> str | None:
-    beside_ca = (os.path.normpath(os.path.join(glob.escape(os.path.dirname(like)), each)) for each in SECRET_FILES)
-    for pattern in (glob.escape(like), f"{glob.escape(path)}*", *beside_ca):
-        for each in sorted(glob.glob(pattern)):
-            with contextlib.suppress(ControlNodeFileError):  # a directory, or a file of somebody else
-                if _read_file(each).startswith(VAULT_HEADER):
-                    return each
-    return None
+@contextlib.contextmanager
+def private_file(content: bytes, name: str = "secret") -> t.Iterator[str]:
+    """Give the path of a file with this content, and delete it afterwards. It is in memory if this host has /dev/shm."""
+    directory = tempfile.mkdtemp(prefix="holdfast-", dir=SHARED_MEMORY_DIR if os.path.isdir(SHARED_MEMORY_DIR) else None)
+    # The shell removes the directory when its input ends. That also happens if this process is killed, for example by Ctrl-C.
+    remover = ["/bin/sh", "-c", 'read -r _; rm -rf "$1"', "sh", directory]
+    with subprocess.Popen(remover, stdin=subprocess.PIPE, start_new_session=True):  # noqa: S603  a fixed script
+        path = os.path.join(directory, name)
+        with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
+            stream.write(content)
+        yield path
 
 
 def _read_file(path: str) -> bytes:

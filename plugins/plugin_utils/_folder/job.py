@@ -4,37 +4,51 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Looks at the job in which this process runs. plugin_utils/_folder/runner.py decides what follows from that."""
+"""Finds out whether this run is a job of AWX or of a CI system. Such a job loses its files at its end."""
 
-import dataclasses
 import os
 import pathlib
-import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import runner
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError
-
-MOUNTINFO = pathlib.Path("/proc/self/mountinfo")
-
-
-def find_runner() -> runner.Runner | None:
-    """None on a control node that keeps its files."""
-    name = runner.runner_name(os.environ, os.path.exists(runner.EXECUTION_ENVIRONMENT_MARK))
-    if not name:
-        return None
-    mounts = runner.parse_mounts(os.fsdecode(MOUNTINFO.read_bytes())) if MOUNTINFO.exists() else []
-    # A playbook starts in its project.
-    return runner.Runner(name, mounts, [os.path.realpath(each) for each in (*runner.job_directories(os.environ), os.getcwd())])
-
-
-def lasting_errors(wanted: t.Sequence[runner.LastingFile], has_vault_password: bool = False) -> list[str]:
-    """Why this run must not write these files, and what to do."""
-    found = find_runner()
-    resolved = [dataclasses.replace(each, path=os.path.realpath(each.path)) for each in wanted]
-    return runner.lasting_file_errors(found, resolved, has_vault_password) if found else []
+# This variable describes the control node, so it is not in the inventory. It is the name of a runner, or says that this is none.
+OVERRIDE = "HOLDFAST_RUNNER"
+FALSE_WORDS = ("false", "no", "0")
+# The variable by which each runner is known. AWX comes before ansible-runner, because it uses that.
+RUNNER_MARKS = {
+    "AWX_PRIVATE_DATA_DIR": "AWX",
+    "GITHUB_ACTIONS": "GitHub Actions",
+    "GITLAB_CI": "GitLab CI",
+    "JENKINS_URL": "Jenkins",
+    "TF_BUILD": "Azure Pipelines",
+    "TEAMCITY_VERSION": "TeamCity",
+    "AWX_ISOLATED_DATA_DIR": "ansible-runner",
+    "CI": "a CI system",
+}
+# ansible-builder puts this file into every image.
+EXECUTION_ENVIRONMENT_MARK = "/opt/builder/bin/entrypoint"
 
 
-def require_lasting(wanted: runner.LastingFile, has_vault_password: bool) -> None:
-    """Raise ControlNodeFileError if this run must not write the file."""
-    if errors := lasting_errors([wanted], has_vault_password):
-        raise ControlNodeFileError("refused: " + ". ".join([errors[0], *(each[0].upper() + each[1:] for each in errors[1:])]))
+def find_runner() -> str:
+    """Return the name of the system that has started this run, or "" on a control node that keeps its files."""
+    if override := os.environ.get(OVERRIDE):
+        return "" if override.lower() in FALSE_WORDS else override
+    if "MOLECULE_EPHEMERAL_DIRECTORY" in os.environ:
+        return ""  # the hosts of a test vanish together with its files
+    names = (name for mark, name in RUNNER_MARKS.items() if os.environ.get(mark, "").lower() not in ("", *FALSE_WORDS))
+    return next(names, "an execution environment" if os.path.exists(EXECUTION_ENVIRONMENT_MARK) else "")
+
+
+def job_errors(what: str, advice: str = "run this on a workstation") -> list[str]:
+    """Return why this run must not write something that only the control node would have."""
+    if not (runner := find_runner()):
+        return []
+    return [
+        f"this job of {runner} would write {what}, and lose that at its end. Next: {advice} (docs/operations/awx.md). If this machine keeps its"
+        f" files, or the hosts are only for a test, set the environment variable {OVERRIDE}=false"
+    ]
+
+
+def dump_directory_errors(directory: str) -> list[str]:
+    """A job may write a dump, but not into its own home."""
+    if not pathlib.Path(directory).is_relative_to(pathlib.Path.home()):
+        return []
+    return job_errors(f"the dump to {directory}", "set sso_environment_backup_dir to a directory on a lasting volume")

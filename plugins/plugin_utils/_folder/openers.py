@@ -4,27 +4,65 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Decides what opens a backup of the master secret, or a snapshot. It reads no file, and only checks that they exist."""
+"""Decides what opens a backup of the master secret, or a snapshot. Its results have only paths, so they may be in variables."""
 
-import os
+import glob
 import typing as t
+
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admin_key import name_next_key, read_key
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.passphrase_check import list_passphrases, passes_check
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.places import Places
+from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
+
+Openers = t.Mapping[str, t.Any]
 
 _VARIABLES = {"passphrase": "sso_backup_passphrase_file", "share": "sso_backup_share_files", "identity": "sso_backup_identity_file"}
 
 
-def choose_openers(*, protection: str, passphrase_file: str, share_files: t.Sequence[str], identity_file: str) -> dict[str, t.Any]:
-    """The `kind` (passphrase, share or identity), the `files` on the control node, and an `error` if one of them is missing, or ""."""
-    if protection == "passphrase":
-        kind, given = "passphrase", [passphrase_file]
-    else:
-        kind, given = ("share", list(share_files)) if share_files else ("identity", [identity_file])
-    files = [os.path.abspath(os.path.expanduser(str(each))) if each else "" for each in given]
-    missing = [each for each in files if not os.path.isfile(each)]
-    advice = ", ".join(filter(None, missing)) or "set sso_backup_identity_file or sso_backup_share_files"
-    return {"kind": kind, "files": files, "error": f"what opens the backup is not on this control node: {advice}" if missing else ""}
+def list_passphrase_files(places: Places) -> list[str]:
+    """Return the paths at which release 0.5.0 kept its passphrases, the newest first."""
+    return [places.passphrase_file, *sorted(glob.glob(f"{glob.escape(places.passphrase_file)}.until-*Z"), reverse=True)]
 
 
-def describe_openers(*, openers: t.Mapping[str, t.Any], reminder: object = None) -> list[str]:
-    """What a person needs to know if the `openers` of `choose_openers` were wrong."""
+def choose_passphrases(files: ControlNodeFiles, places: Places, *, only_named: bool = False) -> dict[str, t.Any]:
+    """Return the `files` that have passphrases, and those of them that are admin `keys`. With `only_named`, a file that the user names is alone."""
+    if only_named and places.names_passphrase_file:
+        return _describe("passphrase", files, [places.passphrase_file], "")
+    keys = list(filter(files.exists, (places.key_file, name_next_key(places.key_file))))
+    found = [*keys, *filter(files.exists, list_passphrase_files(places))]
+    missing = places.passphrase_file if places.names_passphrase_file else places.key_file
+    return _describe("passphrase", files, found or [missing], "") | {"keys": keys}
+
+
+def choose_private_keys(files: ControlNodeFiles, share_files: t.Sequence[str], identity_file: str) -> dict[str, t.Any]:
+    kind, given = ("share", share_files) if share_files else ("identity", [identity_file])
+    return _describe(kind, files, list(map(full_path, given)), "set sso_backup_identity_file or sso_backup_share_files")
+
+
+def _describe(kind: str, files: ControlNodeFiles, paths: list[str], advice: str) -> dict[str, t.Any]:
+    missing = [each for each in paths if not files.exists(each)]
+    error = f"what opens the backup is not on this control node: {', '.join(filter(None, missing)) or advice}" if missing else ""
+    return {"kind": kind, "files": paths, "keys": [], "error": error}
+
+
+def read_openers(files: ControlNodeFiles, openers: Openers, check: str) -> list[bytes]:
+    """Return the content of each file that the host needs. Of several passphrases, it gets only the one that passes the `check`."""
+    if openers["kind"] != "passphrase":
+        return list(map(files.read, openers["files"]))
+    keys = filter(None, (read_key(files, path) for path in openers["keys"]))
+    contents = [f"{passphrase}\n".encode() for key in keys for passphrase in key.passphrases]
+    contents = list(dict.fromkeys([*contents, *(files.read(path) for path in openers["files"] if path not in openers["keys"])]))
+    if len(contents) > 1:
+        contents = [next((each for each in contents if any(passes_check(one, check) for one in list_passphrases(each))), contents[0])]
+    return contents or [b""]
+
+
+def count_openers(openers: Openers) -> int:
+    return 1 if openers["kind"] == "passphrase" else len(openers["files"])
+
+
+def describe_openers(*, openers: Openers, reminder: object = None) -> list[str]:
+    """What a person needs to know if the `openers` were wrong."""
     used = f"the {openers['kind']} came from {', '.join(openers['files'])} (to use another one, set {_VARIABLES[openers['kind']]})"
     return [used, *([f"the reminder of the backup is: {reminder}"] if reminder else [])]

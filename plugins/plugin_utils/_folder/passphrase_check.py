@@ -4,7 +4,7 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Tests whether a passphrase opens a backup, with only the beginning of the backup's file.
+"""Makes and reads passphrases, and tests whether one opens a backup, with only the beginning of the backup's file.
 
 That beginning, the *check*, is the scrypt stanza of https://age-encryption.org/v1. Guessing a passphrase with it is exactly as hard as with
 the backup itself. It has no part of the keyring.
@@ -14,11 +14,13 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import functools
 import re
-import typing as t
+import secrets
+import string
 
+from ansible_collections.holdfast.sso.plugins.module_utils._api.masking import hide_in_output
 from ansible_collections.holdfast.sso.plugins.module_utils._api.text import NotText, decode_file, has_invisible_character, legacy_passphrases, single_line
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
 lazy from cryptography.exceptions import InvalidTag
 lazy from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
 lazy from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
@@ -26,6 +28,8 @@ lazy from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
 # age refuses a work factor above 22, which needs 4 GiB of memory.
 _STANZA = re.compile(r"-> scrypt (?P<salt>[A-Za-z0-9+/]{22}) (?P<work_factor>[1-9]|1[0-9]|2[0-2])\n(?P<body>[A-Za-z0-9+/]{43})\n")
 _FIRST_LINE = "age-encryption.org/v1\n"
+GENERATED_LENGTH = 32  # letters and digits, which are as hard to guess as a key of 190 bits
+MIN_LENGTH = 12  # ssod makes no backup with a shorter one
 
 
 def extract_check(backup: bytes) -> str:
@@ -47,22 +51,29 @@ def passes_check(passphrase: str, check: str) -> bool:
     return True
 
 
-def make_tester(content: bytes) -> t.Callable[[str], bool]:
-    """A function that says whether the passphrase in this file passes a check."""
+def list_passphrases(content: bytes) -> list[str]:
+    """Return the passphrase in a file, and then what earlier releases read from it."""
     passphrases = legacy_passphrases(content)
     with contextlib.suppress(NotText):
         passphrases.insert(0, single_line(decode_file(content)))
-    return functools.cache(lambda check: any(passes_check(each, check) for each in passphrases))
+    return passphrases
 
 
-def find_flaw(content: bytes) -> str:
-    """Why the passphrase in this file is not the one that a person sees, or "". It continues a sentence about the file, and quotes nothing."""
-    if re.search(rb"^<{7} ", content, re.MULTILINE):
-        return "has the conflict markers of git"
+def generate_passphrase() -> str:
+    passphrase = "".join(secrets.choice(string.ascii_letters + string.digits) for _unused in range(GENERATED_LENGTH))
+    hide_in_output([passphrase])
+    return passphrase
+
+
+def read_new_passphrase(files: ControlNodeFiles, path: str) -> str:
+    """A new passphrase must be what people see, because they will type it after a disaster. Raises ControlNodeFileError."""
     try:
-        passphrase = single_line(decode_file(content))
+        passphrase = single_line(decode_file(files.read(path))).strip()
     except NotText as error:
-        return f"has no usable passphrase: {error}"
-    if passphrase != passphrase.strip():
-        return f"has a blank at the {'end' if passphrase[-1].isspace() else 'beginning'} of its line"
-    return "has an invisible character" if has_invisible_character(passphrase) else ""
+        raise ControlNodeFileError(f"{path} has no usable passphrase: {error}") from None
+    hide_in_output([passphrase])
+    if has_invisible_character(passphrase):
+        raise ControlNodeFileError(f"{path} has an invisible character: type the passphrase again")
+    if len(passphrase) < MIN_LENGTH:
+        raise ControlNodeFileError(f"the passphrase in {path} is too short: use at least {MIN_LENGTH} characters")
+    return passphrase

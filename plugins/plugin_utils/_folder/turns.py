@@ -16,11 +16,15 @@ import typing as t
 from ansible import constants as C
 
 
+def run_path(name: str) -> pathlib.Path:
+    """Return a path in Ansible's private directory for this run, which Ansible removes at its end."""
+    return pathlib.Path(C.DEFAULT_LOCAL_TMP, f"holdfast-{name}")
+
+
 @contextlib.contextmanager
 def take_turn(subject: str) -> t.Iterator[t.TextIO]:
     """Wait until no other host works on `subject`. Yields a file that lasts until the run ends."""
-    path = pathlib.Path(C.DEFAULT_LOCAL_TMP, f"holdfast-{hashlib.sha256(subject.encode()).hexdigest()}")
-    with path.open("a+", encoding="utf-8") as file:
+    with run_path(hashlib.sha256(subject.encode()).hexdigest()).open("a+", encoding="utf-8") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         file.seek(0)
         yield file

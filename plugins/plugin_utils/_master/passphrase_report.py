@@ -7,23 +7,17 @@
 """Writes the report of change_passphrase.yml: what still opens with an old passphrase, and who still has the old key for snapshots."""
 
 import json
-import pathlib
 import typing as t
-
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_history import parse_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.kept_passphrases import list_old_passphrases
 
 Fields = t.Mapping[str, t.Any]
 
 
-def describe_change(
-    *, passphrase_file: str, backup: str, history: str, snapshots: t.Sequence[str], standbys: t.Sequence[str], key_copies: t.Sequence[Fields]
-) -> list[str]:
+def describe_change(*, key_file: str, backup: str, snapshots: t.Sequence[str], standbys: t.Sequence[str], key_copies: t.Sequence[Fields]) -> list[str]:
     """`snapshots` has the output of `ssoctl snapshot create` and of `ssoctl snapshot list`, unless snapshots are off. `key_copies` are the
     results of giving the key for snapshots to the `standbys`.
     """
-    lines = [f"THE PASSPHRASE IS NOW IN {passphrase_file}. Put it into your safe. It opens the backup {backup}"]
-    old = [f"  the backup {path}" for path in _list_older_backups(history, pathlib.Path(backup).parent)]
+    lines = [f"THE PASSPHRASE IS NOW IN {key_file}. It opens the backup {backup}"]
+    old = ["  every earlier backup"]
     created, listing = map(_parse_answer, snapshots) if snapshots else ({}, {})
     if "snapshot" in created and "places" in listing:
         lines.append(f"It also opens the snapshot {created['snapshot']}, and all later ones")
@@ -31,7 +25,7 @@ def describe_change(
     elif snapshots:
         old.append("  every earlier snapshot")
     lines += ["An earlier passphrase still opens:", *old, "  every copy of these, and every earlier dump of backup_environment.yml"]
-    lines += [f"An earlier passphrase is kept in {path}" for path in list_old_passphrases(passphrase_file)]
+    lines.append("The new admin key has the earlier passphrases too")
     updated = {each["item"] for each in key_copies if not each.get("failed") and not each.get("unreachable")}
     if snapshots and (missed := [name for name in standbys if name not in updated]):
         lines.append(f"NOT UPDATED: {', '.join(missed)}. As the master, such a standby makes snapshots for the old passphrase. When it is back, run site.yml")
@@ -54,12 +48,6 @@ def _parse_answer(output: str) -> Fields:
         return dict(json.loads(output))
     except ValueError:
         return {}
-
-
-def _list_older_backups(history: str, directory: pathlib.Path) -> list[pathlib.Path]:
-    source = parse_history(history.encode())
-    endings = tuple(f"-{backup[:8]}.age" for period in (source.periods[:-1] if source else []) if not period.recipients for backup in period.backups)
-    return [path for path in sorted(directory.glob("*.age")) if path.name.endswith(endings)]
 
 
 def _describe_older_snapshots(place: Fields, newest: str) -> str:

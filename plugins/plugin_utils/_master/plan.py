@@ -9,26 +9,24 @@
 import dataclasses
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import BackupSettings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.protection import Protection
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.advice import advise
 
 Fields = t.Mapping[str, t.Any]
 # A master that is not part of the run counts as active for this long after its last confirmation in the database.
 MAX_UNCONFIRMED_SECONDS = 15
-# This many plain servers get the history of the backups, beside the master and the standbys.
-PLAIN_HISTORY_KEEPERS = 3
 
 
 @dataclasses.dataclass(frozen=True)
 class MasterRun:
-    """The run of a playbook. plugins/modules/master_plan.py describes most fields.
+    """The run of a playbook. Only the `purpose` site continues if the master does not answer.
 
+    `first_master` is that of a new environment. `predicted_snapshots` says whether check mode would have switched snapshots on.
     `silent` servers have not answered, each with the reason. The role server has run on the `configured` ones. `attached` follow another
     server. `backup_files` has what each server says of the recorded backup's file. `snapshot_keys` describes that file of each surveyed server.
     """
 
     purpose: str
-    environment: str
     asked: str
     servers: t.Sequence[str]
     play_hosts: t.Sequence[str]
@@ -47,21 +45,26 @@ class MasterRun:
 
 @dataclasses.dataclass(frozen=True)
 class MasterPlan:
-    """plugins/modules/master_plan.py describes the fields."""
-
     master: str | None
     epoch: int
+    # They open the next backup. Empty for a passphrase.
     recipients: list[str]
     needs_shares: bool
+    has_new_protection: bool
+    is_first_backup: bool = False
+    # There is a master that has not failed in this run.
     is_available: bool = False
+    # The master or its secret is missing, or another server was asked. Ask the master again afterwards.
     needs_setup: bool = False
     needs_secret: bool = False
+    # No server has a verified backup with the present protection, or the key for snapshots does not belong to it.
     needs_backup: bool = False
     needs_snapshot_key_copies: bool = False
+    # The verified backup on the control node.
     kept_backup: str | None = None
+    # The standbys that can get the key for snapshots in this run, and all enrolled ones.
     standbys: list[str] = dataclasses.field(default_factory=list)
     all_standbys: list[str] = dataclasses.field(default_factory=list)
-    history_keepers: list[str] = dataclasses.field(default_factory=list)
 
 
 def server_to_ask(states: t.Mapping[str, Fields]) -> str:
@@ -74,7 +77,7 @@ def server_to_ask(states: t.Mapping[str, Fields]) -> str:
     return min((name for name, state in states.items() if "server" in state), key=rank, default="")
 
 
-def master_errors(run: MasterRun, state: Fields, backup: BackupSettings) -> list[str]:
+def master_errors(run: MasterRun, state: Fields) -> list[str]:
     """Why the role must not continue. `state` is the result of the module master_state_info."""
     if not state["environment"]:
         return [
@@ -82,14 +85,14 @@ def master_errors(run: MasterRun, state: Fields, backup: BackupSettings) -> list
             " server that answers can: bring it back first (docs/runbooks/database-unreachable.md)"
         ]
     master_check = _present_master_errors if state["environment"]["master"] else _missing_master_errors
-    return [*master_check(run, state["environment"]), *_secret_errors(run, state), *_backup_errors(run, state, backup)]
+    return [*master_check(run, state["environment"]), *_secret_errors(run, state)]
 
 
-def plan_master(run: MasterRun, state: Fields, backup: BackupSettings, kept_backup: str | None) -> MasterPlan:
+def plan_master(run: MasterRun, state: Fields, protection: Protection, kept_backup: str | None) -> MasterPlan:
     """What is to do if there are no errors. `kept_backup` is the control node's copy of the recorded backup, if it has the wanted protection."""
     environment, secret = state["environment"], state["secret"]
     master = environment["master"]
-    plan = MasterPlan(master, environment["epoch"], backup.recipients, backup.needs_shares)
+    plan = MasterPlan(master, environment["epoch"], list(protection.recipients), protection.needs_shares, protection.is_new)
     if master is None:
         # Check mode makes no master, so it cannot predict more than that. With a cluster, only check mode gets here.
         return dataclasses.replace(plan, needs_setup=not run.is_cluster, needs_secret=not run.check_mode)
@@ -100,7 +103,7 @@ def plan_master(run: MasterRun, state: Fields, backup: BackupSettings, kept_back
         return dataclasses.replace(plan, needs_setup=True)
     recorded, key = secret["backup"] or {}, state["snapshot_key"]
     wants_key = key["wanted"] if run.predicted_snapshots is None else run.predicted_snapshots
-    is_kept = kept_backup is not None and recorded.get("key_id") == secret["current_key_id"] and bool(backup.recipients or backup.has_passphrase)
+    is_kept = kept_backup is not None and recorded.get("key_id") == secret["current_key_id"]
     # The file may be on an earlier master. If this master may not read its own, the module master_secret_backup looks at it.
     is_file_in_doubt = environment.get("backup_file") not in {None, "intact"} or not {"missing", "different"}.isdisjoint(run.backup_files)
     standbys = [name for name in _enrolled_standbys(state) if _is_available(run, name)]
@@ -112,7 +115,7 @@ def plan_master(run: MasterRun, state: Fields, backup: BackupSettings, kept_back
         kept_backup=kept_backup,
         standbys=standbys,
         all_standbys=_enrolled_standbys(state),
-        history_keepers=_history_keepers(run, state),
+        is_first_backup=not recorded,
     )
 
 
@@ -132,12 +135,6 @@ def _enrolled_standbys(state: Fields) -> list[str]:
 def _is_available(run: MasterRun, host: str) -> bool:
     """Whether the server answers, or the role server has just run on it. The others get their files at the next run of site.yml."""
     return host in run.remaining_hosts and (host not in run.silent or host in run.configured)
-
-
-def _history_keepers(run: MasterRun, state: Fields) -> list[str]:
-    """The servers that get the history of the backups. It must outlast the master, but hundreds of copies would take minutes."""
-    plain = sorted(each["name"] for each in state["servers"] or () if not each["may_become_master"])[:PLAIN_HISTORY_KEEPERS]
-    return [state["environment"]["master"], *(name for name in [*_enrolled_standbys(state), *plain] if _is_available(run, name))]
 
 
 def _missing_master_errors(run: MasterRun, environment: Fields) -> t.Iterator[str]:
@@ -193,16 +190,7 @@ def _secret_errors(run: MasterRun, state: Fields) -> t.Iterator[str]:
         )
 
 
-def _backup_errors(run: MasterRun, state: Fields, backup: BackupSettings) -> t.Iterator[str]:
-    if backup.needs_shares and backup.own_recipients:
-        yield "sso_backup_shares and sso_backup_recipients are both set, but each recipient could open a backup alone; unset one"
-    if run.purpose == "passphrase" and backup.recipients:
-        yield "the backups have no passphrase: to change who opens them, edit sso_backup_recipients or sso_backup_shares, and run backup_secret.yml"
-    recorded = (state["secret"] or {}).get("backup") or {}
-    # A new passphrase does not open the existing backups.
-    if recorded.get("protection") == "passphrase" and not (backup.recipients or backup.has_passphrase or backup.may_replace_passphrase):
-        yield (
-            f"environment {run.environment} has a backup with a passphrase ({recorded['place']}), and the file with that passphrase,"
-            f" {backup.passphrase_file}, is not on this control node: put it back (or name it in sso_backup_passphrase_file). If it is lost,"
-            " make a new one, and a new backup with it: backup_secret.yml -e sso_backup_new_passphrase=true"
-        )
+def unlisted_server_errors(run: MasterRun, state: Fields) -> list[str]:
+    """A server that misses a change of the environment's state would go on accepting the old admin key, or the old recipients."""
+    unlisted = [each["name"] for each in state["servers"] or () if each["name"] not in run.servers]
+    return [f"{name} is enrolled and not in the inventory: add it there, or remove it (remove_server.yml)" for name in unlisted]

@@ -6,7 +6,6 @@
 
 """Decides which backup gives a server the master secret again, and whether that can work."""
 
-import dataclasses
 import hashlib
 import os
 import pathlib
@@ -15,38 +14,17 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import read_description
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.new_environment import RESTORE
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_history import read_folder_sources
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups import find_shares_recipient, list_backups
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import choose_openers, describe_openers
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups import fits_shares, list_backups, list_escrows
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import describe_openers
 
 Fields = t.Mapping[str, t.Any]
-# The recorded place of each backup that a playbook has made contains this text.
-PLACE_OF_PLAYBOOKS = " on the control node"
 
 
-@dataclasses.dataclass(frozen=True)
-class Request:
-    """The backup must have the secret `key_id`. `file` and `protection` are empty unless the user names them."""
-
-    key_id: str
-    directory: str
-    passphrase_file: str
-    file: str = ""
-    protection: str = ""
-    share_files: t.Sequence[str] = ()
-    identity_file: str = ""
-
-
-def choose_backup(request: Request) -> dict[str, t.Any]:
-    """The `file` to restore, whether it `exists`, and its `openers`. By default, it is the newest one in the directory."""
-    newest = (list_backups(request.directory, request.key_id) or [{}])[-1]
-    path = request.file or newest.get("path", "")
-    openers = choose_openers(
-        protection=request.protection or newest.get("protection", "passphrase"),
-        passphrase_file=request.passphrase_file,
-        share_files=request.share_files,
-        identity_file=request.identity_file,
-    )
+def choose_backup(*, key_id: str, directories: t.Sequence[str], file: str, protection: str, choose_openers: t.Callable[[str], Fields]) -> dict[str, t.Any]:
+    """The `file` to restore, whether it `exists`, and its `openers`. By default, it is the newest one with the secret `key_id`."""
+    newest = (list_backups(directories, key_id) or [{}])[-1]
+    path = file or newest.get("path", "")
+    openers = choose_openers(protection or newest.get("protection", "passphrase"))
     return {"file": path, "exists": os.path.isfile(path), "openers": openers}
 
 
@@ -67,7 +45,7 @@ def restore_errors(*, host: str, servers: t.Sequence[str], infos: t.Mapping[str,
     if not info["environment"]:
         detail = info["database"].get("detail") or "no detail"
         return [f"{host} cannot reach the SSO database, which decides whether a backup fits ({detail}): bring it back first. If it is lost, {RESTORE}"]
-    missing = f"there is no backup of {info['environment'].get('current_key_id')} in {directory}: name a file with -e sso_restore_file=FILE"
+    missing = f"there is no backup of {info['environment'].get('current_key_id')} on the servers or in {directory}: name a file with -e sso_restore_file=FILE"
     return [each for each in ("" if backup["exists"] else _missing_named_file(backup) or missing, backup["openers"]["error"]) if each]
 
 
@@ -77,7 +55,7 @@ def candidate_errors(*, host: str, key_id: str, backup: Fields, directory: str) 
     if not backup["exists"]:
         errors.append(
             _missing_named_file(backup)
-            or f"{host} stores no copy of the master secret {key_id}, and there is no backup of it in {directory}: bring one, or name it with"
+            or f"{host} stores no copy of the master secret {key_id}, and there is no backup of it there or in {directory}: bring one, or name it with"
             " -e sso_restore_file=FILE (docs/runbooks/sealed-copy-missing.md)"
         )
     if not backup["exists"] and not os.path.isdir(directory):
@@ -120,15 +98,12 @@ def snapshot_key_source(*, backup: Fields, recipients: t.Sequence[str], shares: 
 
     The recipients never come from the description of the backup, because nothing authenticates it.
     """
-    wanted = [find_shares_recipient(directory, shares)] if shares else list(recipients)
-    if None in wanted or not (wanted or backup["openers"]["kind"] == "passphrase"):
-        return {}
+    escrows = [each for each in list_escrows(directory) if fits_shares(each, shares)]
+    wanted = [each["recipient"] for each in escrows[-1:]] if shares else sorted(set(recipients))
     sha256 = hashlib.sha256(pathlib.Path(backup["file"]).read_bytes()).hexdigest()
-    own = [source.periods[0] for source in read_folder_sources(directory)]
-    is_folder_old = recorded and PLACE_OF_PLAYBOOKS in recorded["place"] and not any(recorded["sha256"] in each.backups for each in own)
-    # The inventory may be older than the folder, and the user may have named an older backup.
-    is_retired = own and (set(wanted) != set(own[-1].recipients) or (not wanted and any(sha256 in each.backups for each in own[:-1])))
-    return {} if is_folder_old or is_retired else {"recipients": wanted, "sha256": sha256}
+    # The inventory may be old, and the user may have named an older backup.
+    is_present = (recorded or {}).get("sha256") == sha256 and wanted == read_description(backup["file"]).get("recipients", [])
+    return {"recipients": wanted, "sha256": sha256} if is_present and (wanted or backup["openers"]["kind"] == "passphrase") else {}
 
 
 def explain_proof(*, proof: Fields, openers: Fields, backup: str) -> Fields:

@@ -335,11 +335,6 @@ def ca_expiry_warning(authority: x509.Certificate, days: int | None, now: dateti
     )
 
 
-def revoked_serials(crl: bytes) -> set[int]:
-    """The serial numbers in a list of revoked certificates."""
-    return {entry.serial_number for entry in x509.load_pem_x509_crl(crl)}
-
-
 def update_crl(authority: CertificateAuthority, before: bytes | None, revoked: t.Iterable[Revocation], now: datetime.datetime) -> bytes | None:
     """A list with these certificates and all those of the previous list, as PEM. None if the previous list has them all.
 

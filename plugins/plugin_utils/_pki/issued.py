@@ -4,17 +4,12 @@
 
 # Note that this plugin util is **PRIVATE** to the collection. It can change at any time.
 
-"""Reads the copies that the control node keeps of the certificates that it has issued."""
+"""Reads a certificate that was issued, and names it for ssod."""
 
 import contextlib
-import pathlib
-import re
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, load_certificates
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
-
-COPY_NAME = re.compile(r"[0-9a-f]{64}-(?P<serial>[0-9a-f]+)\.pem")
 
 
 def load_first(pem: bytes) -> list[t.Any]:
@@ -22,27 +17,6 @@ def load_first(pem: bytes) -> list[t.Any]:
     with contextlib.suppress(ValueError):
         return load_certificates(pem)[:1]
     return []
-
-
-def program_copy(pki_dir: str, name: str) -> pathlib.Path:
-    """Return the path of the control node's copy of a person's or a program's certificate. Their own folder may be moved away."""
-    return pathlib.Path(pki_dir, "issued", "programs", f"{name}.pem")
-
-
-def list_programs(pki_dir: str, program_dir: str) -> list[str]:
-    """Return the names of the people and programs that have a copy of their certificate, or a folder."""
-    copies = (path.stem for path in pathlib.Path(pki_dir, "issued", "programs").glob("*.pem"))
-    return sorted({*copies, *(path.parent.name for path in pathlib.Path(program_dir).glob("*/client.pem"))})
-
-
-def read_issued(pki_dir: str | pathlib.Path) -> dict[pathlib.Path, t.Any]:
-    """Return the certificates that were issued to hosts, by the path of their copy."""
-    return {path: each for path in sorted(pathlib.Path(pki_dir, "issued").glob("*.pem")) for each in load_first(path.read_bytes())}
-
-
-def read_client_copies(pki_dir: str | pathlib.Path, name: str) -> list[t.Any]:
-    """Return the certificates that this host has got as a client."""
-    return [each for each in read_issued(pki_dir).values() if ca.is_client_only(each) and ca.has_dns_name(each, name)]
 
 
 def identify_certificate(certificate: t.Any) -> dict[str, str]:

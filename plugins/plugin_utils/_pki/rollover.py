@@ -10,7 +10,6 @@ import dataclasses
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import Groups, ServerInfos, environment_summary
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import list_programs
 
 # For each step, the steps from which it can be reached. The step "" means that there is no rollover.
 PREVIOUS_CA_ROLLOVER_STEPS = {"trust": ("", "issue"), "issue": ("trust",), "drop": ("issue",), "undone": ("trust",)}
@@ -46,7 +45,7 @@ class CaRolloverStep:
     database_trusts: bool = False
     programs_trust: bool = False
     pki_dir: str = "pki"
-    program_dir: str = "programs"
+    programs: t.Sequence[str] = ()
 
 
 def ca_step_errors(step: CaRolloverStep) -> list[str]:
@@ -60,9 +59,9 @@ def ca_step_errors(step: CaRolloverStep) -> list[str]:
             f" {step.pki_dir}/ca-new.pem beside the old one, then run this with -e sso_ca_database_trusts=true"
         )
     # Only a person knows whether a program's host has got its ca.pem.
-    if step.to == "issue" and not step.programs_trust and (programs := list_programs(step.pki_dir, step.program_dir)):
+    if step.to == "issue" and not step.programs_trust and step.programs:
         errors.append(
-            f"these programs would refuse the servers unless they trust the new CA: {', '.join(programs)}. For each one that is in use, run"
+            f"these programs would refuse the servers unless they trust the new CA: {', '.join(step.programs)}. For each one that is in use, run"
             " issue_certificate.yml -e sso_program=NAME, and copy its ca.pem to its host. Then run this with -e sso_ca_programs_trust=true"
         )
     # The listener needs the new CA before the step `issue`, and a certificate from it before `drop`. It reads both only at its start.

@@ -111,7 +111,7 @@ def _recovery_file_errors(recovery: RecoveryPreflight) -> t.Iterator[str]:
         yield "sso_recover_secret is not a file on this control node: -e sso_recover_secret=FILE, the backup of the master secret"
     if recovery.opener_fault:
         yield (
-            f"{recovery.opener_fault} (the passphrase in sso_backup_passphrase_file, an age identity in sso_backup_identity_file,"
+            f"{recovery.opener_fault} (the admin key, a passphrase in sso_backup_passphrase_file, an age identity in sso_backup_identity_file,"
             " or opened shares in sso_backup_share_files)"
         )
 

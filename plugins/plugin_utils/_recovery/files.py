@@ -18,12 +18,12 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups impor
 PROGRAMS = pathlib.Path(__file__).resolve().parents[3] / "roles/recovery/files"
 
 
-def list_secret_backups(directory: str) -> list[dict[str, t.Any]]:
+def list_secret_backups(*directories: str) -> list[dict[str, t.Any]]:
     """The backups of the master secret, the newest last."""
     fields = ("made_at", "sha256", "protection")
     return [
         {"path": path.removesuffix(ABOUT_SUFFIX), "key_ids": about.get("key_ids", [])} | {name: about[name] for name in fields}
-        for path, about in read_descriptions(directory, f"*.age{ABOUT_SUFFIX}", set(fields))
+        for path, about in read_descriptions(directories, f"*.age{ABOUT_SUFFIX}", set(fields))
     ]
 
 

@@ -28,11 +28,10 @@ class Verdict:
     attention: list[str]
 
 
-def judge_environment(*, tested: Fields, distribution: Fields, hosts: t.Mapping[str, Fields], skipped_backup: t.Sequence[str], health: Fields) -> Verdict:
+def judge_environment(*, tested: Fields, distribution: Fields, hosts: t.Mapping[str, Fields], health: Fields) -> Verdict:
     """The master has given `tested`, the result of server_info with a self-test, its `distribution`, and the `health` of ssoctl check-health.
 
     `hosts` are the servers that must work. Each has the results `connected` and `undelivered` of roles/recovery/tasks/verify.yml.
-    `skipped_backup` says why the run has made no backup.
     """
     states = server_states(tested)
     # A server without the database passes the self-test.
@@ -45,9 +44,7 @@ def judge_environment(*, tested: Fields, distribution: Fields, hosts: t.Mapping[
         *([] if "server" in tested else [f"the master has not tested the servers: {tested.get('msg')}. {SEE_STATUS}"]),
     ]
     left = [f"the deliveries of {name} have failed, see above: correct that, and run site.yml" for name, each in hosts.items() if each["undelivered"]]
-    if skipped_backup:
-        left += [f"no backup was made: {each}" for each in skipped_backup]
-    elif "server" in tested and not (tested["environment"] or {}).get("backup_verified_at"):
+    if "server" in tested and not (tested["environment"] or {}).get("backup_verified_at"):
         left.append("the master secret has no verified backup: run backup_secret.yml")
     reported = f"the master reports: {health['stdout'].partition(' | ')[0] or health.get('stderr')}"
     attention = [reported] if health["rc"] == HEALTH_WARNING else []

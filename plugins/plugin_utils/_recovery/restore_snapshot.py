@@ -72,10 +72,10 @@ def list_attempts(copies: t.Sequence[Fields], server: str) -> list[Fields]:
     return attempts
 
 
-def advise_on_bad_copies(faults: t.Sequence[str], previous: str, passphrase_file: str) -> str:
+def advise_on_bad_copies(faults: t.Sequence[str], previous: str, passphrase_files: t.Sequence[str]) -> str:
     """What to do if no copy opens, or "". An earlier snapshot does not help against a wrong or missing key."""
     if any("another passphrase" in each for each in faults):
-        return f"{passphrase_file} does not open it: name the right file with -e sso_backup_passphrase_file=FILE"
+        return f"no passphrase in {', '.join(passphrase_files)} opens it: name the right file with -e sso_backup_passphrase_file=FILE"
     lacks_key = any("sso_backup_share_files" in each for each in faults)
     return f"to use the one before it, add -e sso_snapshot={previous}" if previous and not lacks_key else ""
 

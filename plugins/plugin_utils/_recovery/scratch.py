@@ -12,6 +12,8 @@ The decrypted backup is only in the memory of a systemd unit without network and
 import shlex
 import typing as t
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import Openers, count_openers
+
 PLACE = "/var/cache/holdfast-proof"
 # It is in memory, so that no disk keeps its files. SELinux lets systemd read files below /run, but not those in PLACE.
 CREDENTIALS = "/run/holdfast-proof"
@@ -54,13 +56,10 @@ apt-get "$@" download rclone
 dpkg-deb --extract rclone_*.deb .
 """
 
-# The result of `choose_openers` in _folder/openers.py.
-Openers = t.Mapping[str, t.Any]
-
 
 def name_openers(openers: Openers) -> list[str]:
     """The names of their files in CREDENTIALS."""
-    return [f"opener-{number}" for number in range(len(openers["files"]))]
+    return [f"opener-{number}" for number in range(count_openers(openers))]
 
 
 def in_unit(openers: Openers, properties: t.Sequence[str], *argv: str) -> list[str]:

@@ -36,7 +36,6 @@ def make_report(
         return next((variables[name][fact] for name in remaining if fact in variables[name]), "")
 
     parts = [recorded("_sso_servers_table"), "\n".join(report_lines(hosts=hosts, remaining=remaining, hostvars=variables))]
-    parts.append("\n".join((recorded("__sso_folder") or {}).get("notes", ())))
     parts += site_parts
     text = "\n\n".join(part.strip() for part in parts if part) or "there is nothing to report about the hosts of this run"
     if is_site and (errors := recorded("_sso_failover_errors")):

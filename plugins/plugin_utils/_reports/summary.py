@@ -8,7 +8,7 @@
 
 import dataclasses
 import datetime
-import json
+import os
 import pathlib
 import typing as t
 
@@ -24,9 +24,8 @@ class SiteRun:
 
     reports: t.Mapping[str, Fields]
     environment: str
-    pki_dir: str
+    key_file: str
     backup_dir: str
-    passphrase_file: str
     rclone_config: str
     program_dir: str
     listener_dir: str
@@ -61,35 +60,20 @@ def _join_some(names: t.Sequence[str]) -> str:
 
 def _files_to_keep(run: SiteRun) -> list[str]:
     backup = next((server["backup"] for server in run.servers.values() if server["backup"]), None)
-    rows = []
-    if any(pathlib.Path(run.pki_dir).glob("ca*.key")):
-        rows.append(f"the CA with its key: {run.pki_dir}")
-    if backup:
-        rows.append(f"the backup of the master secret: {_find_backup(run.backup_dir, backup['sha256'])}")
-    elif any(pathlib.Path(run.backup_dir).glob("*.age")):
-        rows.append(f"the backups of the master secret: {run.backup_dir}")
+    rows = [f"the admin key, apart from the snapshots: {run.key_file}"] if os.path.isfile(run.key_file) else []
     if backup and backup["protection"] != "passphrase":
         shares = sorted(str(each.parent) for each in pathlib.Path(run.backup_dir).glob("shares-*/*.age"))
         rows += [f"the shares, each to its holder, and then delete them here: {directory}" for directory in dict.fromkeys(shares)]
         rows.append("(only the recipients' keys or shares open the backup and the snapshots: keep those safe too)")
-    elif backup or pathlib.Path(run.passphrase_file).is_file():
-        rows.append(f"the passphrase of the backup and the snapshots, apart from them: {_describe_file(run.passphrase_file)}")
     if any(place["kind"] == "rclone" for place in _places(run)):
         rows.append(f"the credentials of the places for snapshots: {_describe_file(run.rclone_config)}")
         if (files := pathlib.Path(run.rclone_config).with_name("rclone.d")).is_dir():
             rows.append(f"the other files of these places: {files}")
-    return ["Copy from this control node to a safe place:", *(f"  {row}" for row in rows)] if rows else []
+    return ["Keep in a safe place, with your inventory:", *(f"  {row}" for row in rows)] if rows else []
 
 
 def _describe_file(path: str) -> str:
     return path if pathlib.Path(path).is_file() else f"{path} IS MISSING"
-
-
-def _find_backup(directory: str, sha256: str) -> str:
-    for about in sorted(pathlib.Path(directory).glob("*.age.about.json")):
-        if json.loads(about.read_bytes()).get("sha256") == sha256:
-            return _describe_file(str(about).removesuffix(".about.json"))
-    return f"NOT in {directory}: run backup_secret.yml"
 
 
 def _places(run: SiteRun) -> list[Fields]:

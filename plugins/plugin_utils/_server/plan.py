@@ -35,7 +35,6 @@ class Run:
     database_address: str = ""
     database_variables: t.Mapping[str, t.Any] = dataclasses.field(default_factory=dict)
     backup_dir: str = ""
-    pki_dir: str = ""
     may_be_new: bool = False
     # What the playbook does besides: it adds or removes a server, gives up members of a cluster, or restores the database.
     added: t.Sequence[str] = ()
@@ -104,7 +103,6 @@ def _environment_errors(run: Run) -> list[str]:
         parts=parts,
         silent=[each["item"] for each in run.others if each.get("reachable") is False],
         backup_dir=run.backup_dir,
-        pki_dir=run.pki_dir,
         may_be_new=run.may_be_new,
         restores_database=run.restores_database,
         lost=run.lost_members,

@@ -9,15 +9,14 @@
 import base64
 import errno
 import json
-import os
 import re
 import sys
 import typing as t
 from urllib.parse import quote
 
 import yaml
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import records
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.ca import has_dns_name
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import program_copy, read_issued
 
 Result = t.Mapping[str, t.Any]
 
@@ -78,7 +77,7 @@ def server_errors(*, results: t.Sequence[Result]) -> list[str]:
     return [f"{name}: {problem}" for name, problem in problems.items()] if all(problems.values()) else []
 
 
-def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence[str], pki_dir: str, program_dir: str) -> dict[str, list[str]]:
+def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence[str], recorded: records.Records) -> dict[str, list[str]]:
     """Sorts the certificates that may read the application. The run asks the `hosts` of the inventory, and cannot ask the `absent` ones.
 
     Only those that issue_certificate.yml is known to have issued count as `programs`. Any other one may be a host's.
@@ -86,12 +85,8 @@ def find_readers(*, groups: t.Mapping[str, t.Sequence[str]], readers: t.Sequence
     names = dict.fromkeys(each.partition(":")[2].lower() for each in readers if each.startswith("certificate:") and "*" not in each)
     hosts = [name for name in groups["all"] if name.lower() in names]
     others = [name for name in names if name not in map(str.lower, hosts)]
-    try:
-        issued = read_issued(pki_dir).values()
-        recorded = [name for name in others if program_copy(pki_dir, name).exists() or os.path.exists(f"{program_dir}/{name}/client.pem")]
-        programs = [name for name in recorded if not any(has_dns_name(each, name) for each in issued)]
-    except PermissionError:  # the CA belongs to another user
-        programs = []
+    of_hosts, of_programs = records.list_certificates(recorded, records.HOST), records.list_programs(recorded)
+    programs = [name for name in others if name in of_programs and not any(has_dns_name(each, name) for each in of_hosts)]
     return {"hosts": hosts, "absent": [name for name in others if name not in programs], "programs": programs}
 
 

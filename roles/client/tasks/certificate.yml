@@ -14,7 +14,5 @@
   ansible.builtin.include_role:
     name: holdfast.sso.pki
   vars:
-    _sso_control_dir: "{{ _sso_client.directories.control }}"
-    _sso_pki_dir: "{{ _sso_client.directories.pki }}"
     sso_certificate_directory: /etc/ssoctl/tls
     sso_certificate_group: "{{ sso_client_group }}"

@@ -37,9 +37,13 @@ argument_specs:
         default: root
       sso_control_dir:
         description:
-          - Directory on the control node with the environment's files, such as its CA and its backups (docs/operations/control-node.md).
-          - To share the files with other people, set it to C({{ inventory_dir }}/.holdfast).
+          - Directory on the control node for the admin key, and for what the playbooks write (docs/operations/control-node.md).
           - By default C(~/.config/holdfast/ENVIRONMENT), where ENVIRONMENT is O(sso_environment).
+        type: path
+      sso_admin_key_file:
+        description:
+          - File on the control node with the admin key, which opens the environment's state and has the passphrase of the backups.
+          - By default C(admin.key) in O(sso_control_dir).
         type: path
       sso_backup_dir:
         description: Directory on the control node for backups of the master secret. By default C(backup) in O(sso_control_dir).
@@ -50,14 +54,13 @@ argument_specs:
         default: /var/backups/ssod
       sso_backup_passphrase_file:
         description:
-          - File on the control node with the passphrase of backups. If it does not exist, the role makes one and prints its name.
+          - File on the control node with a passphrase. It opens backups, and a new environment takes its first passphrase from it.
           - By default C(passphrase) in O(sso_backup_dir).
         type: path
       sso_backup_new_passphrase:
         description:
-          - Whether the role may make a new passphrase and a new backup if the passphrase file of an existing backup is missing. By default
-            the role refuses this.
-          - It never replaces a file that exists. C(change_passphrase.yml) does that.
+          - Whether to make a new admin key and a new backup, because nobody has the old key. With the environment's CA, use C(sso_ca_key_is_lost).
+          - It never replaces a key that exists. C(change_passphrase.yml) does that.
         type: bool
         default: false
       sso_backup_reuse_retired:
@@ -129,7 +132,7 @@ argument_specs:
     description: Makes no new backup if the last verified one is still in its place. C(backup_secret.yml) runs this entry point on all servers.
     options: *options
   change_passphrase:
-    short_description: Replace the passphrase of backups and snapshots
+    short_description: Replace the admin key, and the passphrase of backups and snapshots
     description: Makes a backup and a snapshot with the new passphrase. C(change_passphrase.yml) runs this entry point on all servers.
     options:
       <<: *options

@@ -7,20 +7,20 @@
   vars:
     _sso_purpose: passphrase
 
-# The folder has the hosts' passphrase, but not their backup, for example after an interrupted run. With a new passphrase, it would seem old.
-- name: Get the backup that the present passphrase opens
-  ansible.builtin.include_tasks: backup/make.yml
-  when: __sso_master_plan.lacks_newest_backup
+# The file admin.key.new can have only one new key at a time.
+- name: Complete an interrupted change first
+  ansible.builtin.include_tasks: backup/protection.yml
+  when: __sso_master_plan.changes_state
 
-# From here on, the folder is ahead of the hosts. If this run stops, other playbooks refuse the new passphrase until it has run again.
-- name: Keep the old passphrase, and write the new one
+- name: Make a new admin key, with a new passphrase
   holdfast.sso._replace_passphrase:
-    path: "{{ _sso_backup_passphrase_file }}"
-    source: "{{ sso_new_passphrase_file | default('', true) | holdfast.sso.full_path or omit }}"
-    encrypted_like: "{{ _sso_ca_key_file }}"
-    history: "{{ __sso_master_plan.history }}"
-    may_be_retired: "{{ 'passphrase' in sso_backup_reuse_retired | holdfast.sso.as_list }}"
   run_once: true
+
+- name: Store the state under the new key on every server, and then replace admin.key
+  ansible.builtin.import_role:
+    name: holdfast.sso.pki
+    tasks_from: store
+    public: false
 
 - name: Bring the hosts to the new passphrase
   ansible.builtin.include_tasks: backup/new_passphrase.yml

@@ -1,4 +1,12 @@
 ---
+- name: Read the environment's state, unless the playbook has done that
+  ansible.builtin.include_role:
+    name: holdfast.sso.pki
+    tasks_from: open
+  vars:
+    _sso_needs: both
+  when: _sso_has_state is undefined
+
 - name: Choose the server to ask
   holdfast.sso._choose_server:
     allow_serial: "{{ _sso_purpose in ['site', 'backup'] }}"

@@ -11,12 +11,12 @@
       ansible.builtin.include_tasks: backup/make.yml
       when: __sso_master_plan.needs_backup
 
-    - name: Repair the copies of the backup, of its history and of the key for snapshots
-      ansible.builtin.include_tasks: backup/repair.yml
+    - name: Repair the copies of the backup and of the key for snapshots
+      ansible.builtin.include_tasks: backup/copies.yml
       when:
         - __sso_master_plan.is_available
         - not __sso_master_plan.needs_backup
-        - _sso_has_copies or _sso_history_takers is truthy
+        - _sso_has_copies
 
     - name: Check that every server has the master secret
       ansible.builtin.import_tasks: distribute.yml

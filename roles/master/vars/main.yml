@@ -1,16 +1,12 @@
 ---
 _sso_ssoctl: /opt/ssod/current/bin/ssoctl
 _sso_backup_dir: "{{ sso_backup_dir | holdfast.sso.full_path }}"
-_sso_backup_passphrase_file: "{{ sso_backup_passphrase_file | holdfast.sso.full_path }}"
-_sso_ca_key_file: "{{ sso_pki_dir | default(sso_control_dir ~ '/pki') | holdfast.sso.full_path }}/ca.key"
 # The name of the environment as a part of a file's name. It may be CUSTOMER/PLACE.
 _sso_environment_in_file: "{{ sso_environment | string | replace('/', '-') }}"
 _sso_backup_on_host: "{{ sso_backup_host_dir }}/{{ _sso_environment_in_file }}.age"
 # Secret files on a host are only in memory, so that no disk keeps them.
 _sso_credential_on_host: /run/holdfast-credential
 _sso_shares_on_host: /run/holdfast-shares
-# The host removes such a file after this many seconds, even if the run was killed.
-_sso_secret_lifetime: 180
 
 # The server that a promotion makes the master. Without sso_new_master, the promotion is refused, but Ansible needs a host for that too.
 _sso_candidate: "{{ sso_new_master | default(inventory_hostname, true) }}"
@@ -33,11 +29,9 @@ _sso_predicted_snapshots: >-
 _sso_current_master: "{{ __sso_master_plan.master | default(none) }}"
 _sso_kept_backup: "{{ __sso_master_plan.kept_backup }}"
 _sso_snapshot_key_takers: "{{ __sso_master_plan.standbys }}"
-_sso_history: "{{ __sso_master_plan.history }}"
-_sso_history_takers: "{{ __sso_master_plan.history_takers }}"
 _sso_copies_snapshot_key: >-
   {{ __sso_master_plan.needs_snapshot_key_copies or (__sso_made_snapshot_key | default({}) is changed and __sso_master_plan.standbys is truthy) }}
-_sso_has_copies: "{{ _sso_copies_snapshot_key or _sso_backup_copies | length > 0 }}"
+_sso_has_copies: "{{ _sso_copies_snapshot_key or _sso_backup_copies | length > 0 or _sso_state_takers | length > 0 }}"
 _sso_backup_recipients: "{{ [_sso_new_shares.recipient] if _sso_new_shares is defined else __sso_master_plan.recipients }}"
 
 # Short names for the results of other tasks. _sso_status is the answer of tasks/ask_one_server.yml.

@@ -21,6 +21,7 @@
     sso_certificate_directory: "{{ sso_event_directory }}/tls"
     sso_certificate_owner: "{{ sso_event_user }}"
     sso_certificate_group: root
+    _sso_stores_later: true  # this play has only local connections
     sso_certificate_python: "{{ ansible_playbook_python }}"
     # The address at which Alertmanager and the servers reach the listener. ansible_host may be another one, or missing.
     sso_certificate_names: "{{ hostvars[inventory_hostname].sso_certificate_names | default([]) | holdfast.sso.as_list + [sso_event_address] }}"

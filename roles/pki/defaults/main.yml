@@ -6,6 +6,7 @@ sso_program_dir: "{{ sso_control_dir }}/programs"
 # scripts/reference generates the rest of this file from the argument specifications.
 sso_environment: default
 sso_environment_is_new: false
+sso_servers_are_lost: false
 sso_ca_days: 3650
 sso_ca_key_is_lost: false
 sso_certificate_source: environment_ca

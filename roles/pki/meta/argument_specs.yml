@@ -3,7 +3,7 @@ argument_specs:
   main:
     short_description: Give this host a private key and a certificate, and the CA certificate for checking other hosts
     description:
-      - The environment's CA is on the control node. A host's private key is made on the host and never leaves it.
+      - The servers keep the environment's CA, encrypted under the admin key. A host's private key is made on the host and never leaves it.
       - If the key, the certificate or the CA certificate changes, the role notifies the handlers that listen to C(sso certificate changed).
     author: Holdfast maintainers
     options: &options
@@ -13,18 +13,28 @@ argument_specs:
         default: default
       sso_control_dir:
         description:
-          - Directory on the control node with the environment's files, such as its CA and its backups (docs/operations/control-node.md).
-          - To share the files with other people, set it to C({{ inventory_dir }}/.holdfast).
+          - Directory on the control node for the admin key, and for what the playbooks write (docs/operations/control-node.md).
           - By default C(~/.config/holdfast/ENVIRONMENT), where ENVIRONMENT is O(sso_environment).
         type: path
+      sso_admin_key_file:
+        description:
+          - File on the control node with the admin key, which opens the environment's state and has the passphrase of the backups.
+          - By default C(admin.key) in O(sso_control_dir).
+        type: path
       sso_pki_dir:
-        description: Directory on the control node for the environment's CA. By default C(pki) in O(sso_control_dir).
+        description: Directory on the control node that gets the certificates of the environment's CA. By default C(pki) in O(sso_control_dir).
         type: path
       sso_environment_is_new:
         description:
           - Confirms that the environment is new. You need it only if the host of the database does not answer, because that host could
             already belong to an environment.
-          - A host that answers and already belongs to an environment is refused in any case. So is the folder of another environment.
+          - A host that answers and already belongs to an environment is refused in any case. So is the admin key of another environment.
+        type: bool
+        default: false
+      sso_servers_are_lost:
+        description:
+          - Confirms that these empty hosts replace all servers of the admin key's environment, whose database is external.
+          - They then get the state from C(admin.json) in C(sso_backup_dir).
         type: bool
         default: false
       sso_ca_days:
@@ -32,7 +42,7 @@ argument_specs:
         type: int
         default: 3650
       sso_ca_key_is_lost:
-        description: Whether to continue without the CA's private key. C(rotate_ca.yml) can replace the CA then (docs/operations/control-node.md).
+        description: Whether to make a new admin key, because nobody has the old one. C(rotate_ca.yml) can replace the CA then (docs/operations/control-node.md).
         type: bool
         default: false
       sso_certificate_source:
@@ -108,16 +118,16 @@ argument_specs:
         type: path
         default: /opt/ssod/current/bin/python
   ca:
-    short_description: Only make the environment's CA on the control node
+    short_description: Only make the environment's state and its CA
     description: Does nothing if there is a CA. No host gets a certificate.
     options: *options
   control_node:
-    short_description: Refuse a control node without the files of the environment
+    short_description: Refuse a control node without the present admin key
     description: Changes no host. C(site.yml) and other playbooks run it first, on all hosts of the environment. It also takes the environment's lock.
     options:
       <<: *options
       sso_makes_backup:
-        description: Whether the run may make a backup of the master secret. If so, it needs the passphrase.
+        description: Whether the run may make a backup of the master secret. If so, the inventory must name the present recipients.
         type: bool
         default: true
   lock:
@@ -127,8 +137,8 @@ argument_specs:
   program:
     short_description: Issue a certificate for a program on another host
     description:
-      - Writes C(client.key), C(client.pem) and C(ca.pem) to a folder on the control node. Connects to no host, and changes nothing while
-        the certificate is valid for long enough.
+      - Writes C(client.key), C(client.pem) and C(ca.pem) to a folder on the control node. The servers record the certificate.
+      - Changes nothing while the certificate is valid for long enough.
       - Refuses every name that a host of the environment could have in its certificate.
     options:
       <<: *options

@@ -1,5 +1,8 @@
 ---
-- name: Make the CA, if there is none
-  holdfast.sso._ca:
-    act: make
-  run_once: true
+- name: Read the environment's state
+  ansible.builtin.import_tasks: open.yml
+  vars:
+    _sso_needs: both
+
+- name: Make what it lacks
+  ansible.builtin.import_tasks: make.yml

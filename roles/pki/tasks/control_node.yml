@@ -1,10 +1,9 @@
 ---
-# Run this on all hosts of the environment before anything is changed. It checks whether this control node has the newest files of the
-# hosts' environment, and can keep new ones. Then it locks out other runs.
-#
-# With --limit, all hosts of the run may be new, although the environment exists. So the first host goes on to those that are left out.
-- name: Check the variables, and read which CA this host trusts
+# Run this on all hosts of the environment before anything is changed. It locks out other runs, and checks the admin key.
+# With --limit, the first host goes on to those that are left out, until it has found the state.
+- name: Check the variables, take the lock, and read the environment's state
   holdfast.sso._host_trust:
+    is_in_play: true
   loop: "{{ [inventory_hostname] + (_sso_left_out_hosts if inventory_hostname == ansible_play_hosts[0] else []) }}"
   loop_control:
     loop_var: _sso_visited
@@ -14,9 +13,11 @@
   ignore_errors: true  # otherwise a host that Ansible cannot even try would end the play
   register: __sso_trust
   vars:
-    _sso_left_out_hosts: "{{ (groups['sso_servers'] | default([]) + groups['sso_database'] | default([])) | difference(ansible_play_hosts_all) | sort }}"
+    _sso_left_out_hosts: >-
+      {{ (groups['sso_servers'] | default([]) | sort + groups['sso_database'] | default([])) | unique | reject('in', ansible_play_hosts_all) }}
     _sso_host_is: "{{ 'needed' if ansible_play_hosts_all == [_sso_visited | default('')] else 'optional' }}"
 
-- name: Refuse to continue without the environment's newest files
+- name: Refuse to continue without the lock and the present admin key
   holdfast.sso._control_node:
+    has_checked: true
   run_once: true

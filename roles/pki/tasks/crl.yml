@@ -4,3 +4,6 @@
   holdfast.sso._ca:
     act: revoke  # those in _sso_revoked_certificates, from the module server_info
   run_once: true
+
+- name: Store it on the servers
+  ansible.builtin.import_tasks: store.yml

@@ -1,10 +1,16 @@
 ---
+- name: Read the environment's state
+  ansible.builtin.import_tasks: open.yml
+  vars:
+    _sso_needs: key
+
 - name: Issue a certificate for the program
   holdfast.sso._program_certificate:
-    program: "{{ sso_program }}"
-    source: "{{ sso_certificate_source }}"
-    directory: "{{ sso_program_dir }}"
-    request: "{{ sso_program_request or omit }}"
-    pki_dir: "{{ _sso_pki_dir }}"
-    days: "{{ sso_certificate_days | default(0, true) | int or omit }}"
-    renew_days: "{{ sso_certificate_renew_days }}"
+  register: __sso_issued
+
+- name: Store it on the servers
+  ansible.builtin.import_tasks: store.yml
+
+- name: Write the program's files
+  holdfast.sso._program_certificate:
+    issued: "{{ __sso_issued }}"

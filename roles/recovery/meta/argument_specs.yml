@@ -24,11 +24,16 @@ argument_specs:
           - To share the files with other people, set it to C({{ inventory_dir }}/.holdfast).
           - By default C(~/.config/holdfast/ENVIRONMENT), where ENVIRONMENT is O(sso_environment).
         type: path
+      sso_admin_key_file:
+        description:
+          - File on the control node with the admin key, which opens the environment's state and has the passphrase of the backups.
+          - By default C(admin.key) in O(sso_control_dir).
+        type: path
       sso_backup_dir:
         description: Directory on the control node for backups of the master secret. By default C(backup) in O(sso_control_dir).
         type: path
       sso_backup_passphrase_file:
-        description: File on the control node with the passphrase of backups. By default C(passphrase) in O(sso_backup_dir).
+        description: File on the control node with a passphrase that opens backups, beside those of the admin key. By default C(passphrase) in O(sso_backup_dir).
         type: path
       sso_backup_identity_file:
         description: File on the control node with the age identity that opens a backup for recipients.

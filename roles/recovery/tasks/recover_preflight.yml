@@ -33,6 +33,12 @@
     - _sso_recovery.unpacks
     - inventory_hostname == _sso_recovery.master
 
+- name: Find the environment's state, with its CA
+  holdfast.sso._recover:
+    step: find_state
+  delegate_to: "{{ inventory_hostname }}"
+  run_once: true
+
 - name: Mark this host as belonging to this recovery
   holdfast.sso._recover:
     step: mark

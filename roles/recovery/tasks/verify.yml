@@ -30,7 +30,6 @@
   holdfast.sso._recovered_environment:
     step: judge
     connections: "{{ ansible_play_hosts | map('extract', hostvars, '__sso_connected') }}"
-    skipped_backup: "{{ __sso_master_plan.notes }}"
     may_lack_ssod: "{{ not _sso_restore.runs_site | default(true) }}"  # a cluster that lacks a host sets up no new one
   delegate_to: "{{ _sso_restored_master }}"
   run_once: true

@@ -15,13 +15,14 @@ COMPRESSION_LEVEL = 1
 MAX_LINE_BYTES = 512 << 20
 
 
-class Start(msgspec.Struct, frozen=True, tag="start"):
+class Start(msgspec.Struct, frozen=True, tag="start", omit_defaults=True):
     """The first line. It repeats `about`, because anybody can change the copy that is not encrypted."""
 
     about: About
     rights_checked: bool
     recipients: list[str]
     keyring: msgspec.Raw
+    admin: dict[str, str] = {}  # the files of admin_directory.py
 
     def __repr__(self) -> str:
         return f"Start({self.about.environment_id})"

@@ -3,6 +3,7 @@
 import asyncio
 import os
 from contextlib import suppress
+from pathlib import Path
 
 from ssod.common.ports import Call
 from ssod.config import Config, SnapshotsConfig
@@ -14,6 +15,7 @@ from ssod.errors import DatabaseUnavailable, NoMasterSecret, SnapshotFailed, Sna
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.rotation.progress import ReEncryptionCounter
 from ssod.schemas.snapshots import ListedSnapshot, PlaceListing, SnapshotCreated, SnapshotListing, SnapshotReleased, SnapshotStatus
+from ssod.snapshots.admin_directory import find_directory
 from ssod.snapshots.copier import describe_failure
 from ssod.snapshots.find import find_in_sources
 from ssod.snapshots.jobs import Find, ListFiles, Standby, Storage
@@ -80,7 +82,7 @@ class SnapshotService(ServiceBase):
             environment = node.view.environment
             if settings is None or node.mastership is not Mastership.ACTIVE or environment is None or not environment.keys:
                 return
-            key_written_at = await self._read_key_time(settings)
+            key_written_at = await self._read_key_times(settings)
             if self._scheduler is None:
                 stored = await self.monitor.refresh()
                 self._scheduler = SnapshotScheduler(self._context, self._config, settings, self._repository, self.monitor, stored)
@@ -93,12 +95,9 @@ class SnapshotService(ServiceBase):
                 self._scheduler.note_change(is_urgent=True)
             await self._scheduler.step()
 
-    async def _read_key_time(self, settings: SnapshotsConfig) -> float | None:
-        """After a change of the key, a snapshot is urgent, because the old passphrase may be lost."""
-        try:
-            return await self._context.disk_executor(os.path.getmtime, settings.key_file)
-        except OSError:  # the scheduler reports this
-            return None
+    async def _read_key_times(self, settings: SnapshotsConfig) -> list[float | None]:
+        """After a change of the key or of the playbooks' state, a snapshot is urgent: the old passphrase or CA may be lost."""
+        return await self._context.disk_executor(_read_times, settings.key_file, find_directory(settings.key_file))
 
     def _require_settings(self) -> SnapshotsConfig:
         if self._config.snapshots is None:
@@ -181,3 +180,8 @@ class SnapshotService(ServiceBase):
             if each.belongs_to(self._node.environment_id)
         ]
         return PlaceListing(name=name, kind=place_kind(target), snapshots=snapshots)
+
+
+def _read_times(*paths: str | Path) -> list[float | None]:
+    """The scheduler reports a missing key."""
+    return [os.path.getmtime(path) if os.path.exists(path) else None for path in paths]

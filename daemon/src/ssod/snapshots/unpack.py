@@ -31,6 +31,7 @@ from ssod.errors import (
 from ssod.schemas.secret import About as BackupAbout
 from ssod.schemas.snapshots import DumpFile, Manifest, SecretFile
 from ssod.secret.backup import KEYRING_BACKUP_FORMAT, BackupDecryptionKey, encrypt_backup, sha256_hex
+from ssod.snapshots.admin_directory import EXPORT_FILE, format_export
 from ssod.snapshots.content import Rows, Start, read_content
 from ssod.snapshots.fetch import local_source, refusal, require_wanted
 from ssod.snapshots.file import About, check_snapshot
@@ -148,6 +149,8 @@ def _write_backup(directory: Path, start: Start, keyring: Keyring, key_ids: list
         secret=secret,
     )
     (directory / SECRET_FILE).write_bytes(backup)
+    if start.admin:
+        (directory / EXPORT_FILE).write_bytes(format_export(start.admin))
     for name, document in ((f"{SECRET_FILE}.about.json", _describe_backup(about, secret)), ("manifest.json", manifest)):
         (directory / name).write_bytes(msgspec.json.format(msgspec.json.encode(document)) + b"\n")
     return manifest

@@ -30,6 +30,7 @@ from ssod.db.schema_version import read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.snapshot_notes import read_notes
 from ssod.errors import SnapshotFailed
+from ssod.snapshots.admin_directory import find_directory, read_directory
 from ssod.snapshots.census import take_census
 from ssod.snapshots.content import End, Line, Rows, Start, read_content, write_content
 from ssod.snapshots.directory import OwnDirectory
@@ -85,6 +86,7 @@ def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirect
     test_identity = pyrage.x25519.Identity.generate()
     recipients = [*parse_recipients(key.recipients), test_identity.to_public()]
     rows: dict[str, int] = {}
+    admin = read_directory(find_directory(job.key_file))
     with directory.draft(series) as draft:
         with database.consistent_read() as connection:
             # The transaction's first query fixes what it sees, so read both clocks before that.
@@ -113,7 +115,7 @@ def _write(job: Make, key: SnapshotKey, database: Database, directory: OwnDirect
                 job.expiry_paused or abs(moment.timestamp() - job.expected_time) > CLOCK_TOLERANCE.total_seconds(),
             )
             file = SnapshotFileWriter(draft, about, directory.check_room)
-            start = Start(about, rights_checked=True, recipients=key.recipients, keyring=msgspec.Raw(job.keyring))
+            start = Start(about, rights_checked=True, recipients=key.recipients, keyring=msgspec.Raw(job.keyring), admin=admin)
             write_content(_read_lines(connection, start, rows, limit), recipients, file.write)
         header = file.finish()
         try:

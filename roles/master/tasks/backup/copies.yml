@@ -1,4 +1,10 @@
 ---
+- name: Give the servers the backup
+  ansible.builtin.import_role:
+    name: holdfast.sso.pki
+    tasks_from: store
+    public: false
+
 - name: Give the standbys the key for snapshots
   ansible.builtin.import_tasks: snapshot_key.yml
   # A standby must not stop a backup or a rotation. The next site.yml fails if it still lacks the key.

@@ -1,14 +1,11 @@
 ---
-- name: Make a passphrase for backups, if there is none
-  holdfast.sso._passphrase:
-    path: "{{ _sso_backup_passphrase_file }}"
-    encrypted_like: "{{ _sso_ca_key_file }}"
-  run_once: true
-  when: not _sso_backup_recipients
-
 - name: Make shares for opening backups, if these holders have none
   ansible.builtin.include_tasks: backup/shares.yml
   when: __sso_master_plan.needs_shares and _sso_new_shares is undefined
+
+- name: Record who opens the backup, if that changes
+  ansible.builtin.include_tasks: backup/protection.yml
+  when: __sso_master_plan.changes_state
 
 - name: Back up the master secret
   delegate_to: "{{ _sso_current_master }}"
@@ -24,14 +21,10 @@
         mode: "2710"
 
     - name: Copy the passphrase to the master, into memory
-      holdfast.sso._secret_copy:
-        src: "{{ _sso_backup_passphrase_file }}"
+      holdfast.sso._passphrase:
         dest: "{{ _sso_credential_on_host }}"
-        lifetime: "{{ _sso_secret_lifetime }}"
         owner: "{{ _sso_master_operator }}"
-      when: not _sso_backup_recipients and _sso_backup_passphrase_file is file
-      # The end of this block removes the copy, so the host does not change.
-      changed_when: false
+      when: not _sso_backup_recipients
 
     - name: Make a backup, read it back, open it and compare its key ids
       holdfast.sso.master_secret_backup:
@@ -66,24 +59,14 @@
         state: absent
       changed_when: false
 
-- name: Copy the backup to the control node, and compare it with the verified one
+- name: Read the backup, and compare it with the verified one
   holdfast.sso._backup_fetch:
     backup: "{{ __sso_backup.backup }}"
-    directory: "{{ _sso_backup_dir }}"
     prefix: "{{ _sso_environment_in_file }}"
-    history: "{{ __sso_master_plan.history }}"
-    is_new_period: "{{ __sso_master_plan.is_new_period }}"
   become: true
   delegate_to: "{{ _sso_current_master }}"
   run_once: true
   register: __sso_fetched
-
-- name: Record the backup in the history of the backups
-  ansible.builtin.import_tasks: history.yml
-  vars:
-    _sso_history: "{{ __sso_fetched.history }}"
-    _sso_history_takers: "{{ __sso_master_plan.history_keepers if _sso_history != __sso_master_plan.history else __sso_master_plan.history_takers }}"
-  when: __sso_master_plan.history != ''  # in check mode, a new environment has none
 
 - name: Check the copies of the backup and of the key for snapshots
   ansible.builtin.include_tasks: backup/copies.yml

@@ -5,7 +5,6 @@
     _sso_purpose: backup
     _sso_asked_server: "{{ _sso_current_master }}"
     _sso_must_be_master: true
-    _sso_has_new_passphrase: true
 
 - name: Make a backup and a key for snapshots with it
   ansible.builtin.include_tasks: backup/make.yml

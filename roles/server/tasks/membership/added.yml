@@ -20,16 +20,6 @@
   run_once: true
   when: not ansible_check_mode
 
-- name: Give the new server the history of the backups
-  ansible.builtin.include_role:
-    name: holdfast.sso.master
-    tasks_from: backup/history
-  vars:
-    _sso_history: "{{ __sso_control_node.history }}"
-    _sso_history_takers: ["{{ sso_new_server }}"]
-  run_once: true
-  when: __sso_control_node.history | default('') != '' and not ansible_check_mode
-
 - name: Encrypt and decrypt a test value on the new server
   holdfast.sso.server_info:
     selftest: true

@@ -1,6 +1,7 @@
 ---
 # The control node's files of a test environment are beside its ssh key, and are removed with it.
 sso_environment: "{{ ansible_ssh_private_key_file | dirname | basename }}"
+sso_admin_key_file: "{{ ansible_ssh_private_key_file | dirname }}/control/admin.key"
 sso_pki_dir: "{{ ansible_ssh_private_key_file | dirname }}/control/pki"
 sso_backup_dir: "{{ ansible_ssh_private_key_file | dirname }}/control/backup"
 

@@ -14,9 +14,10 @@ import functools
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash, load_certificates
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import ca_history
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ca_folder import CaFolder, utc_now
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ownership import HostFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import records
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.authorities import utc_now
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.ownership import HostFile
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import State
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca, kept_names
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate, load_first
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.service import Service
@@ -27,34 +28,22 @@ _MISSING = HostFile("", b"")
 
 @dataclasses.dataclass(frozen=True)
 class HostCertificate:
-    """`found` has the host's files by path, and of a private key only the public half.
+    """`found` has the host's files by path, and of a private key only the public half. `names_in_use` stay in the certificate."""
 
-    During an incident, the hosts may have `newer_cas` than the folder, or a `newer_crl`. `names_in_use` stay in the certificate.
-    """
-
-    folder: CaFolder
+    state: State
+    recorded: records.Records
     service: Service
     found: t.Mapping[str, HostFile]
-    newer_cas: str | None = None
-    newer_crl: str = ""
     names_in_use: t.Sequence[str] = ()
 
     @functools.cached_property
     def current(self) -> x509.Certificate | None:
         return next(iter(load_first(self._file("server.pem").content)), None)
 
-    @functools.cached_property
-    def trusted(self) -> str:
-        return self.folder.read_trusted() if self.newer_cas is None else self.newer_cas
-
-    @property
-    def crl(self) -> str:
-        return ca_history.choose_crl(own=self.folder.read_crls(), newer=self.newer_crl) if self.newer_cas is None else self.newer_crl
-
     @property
     def is_kept(self) -> bool:
-        """Whether the host keeps its certificate and its key in any case, because the CA's key is lost or the folder is old."""
-        return self.current is not None and (self.newer_cas is not None or not self.folder.has(f"{self.folder.issuer}.key"))
+        """Whether the host keeps its certificate and its key in any case, because the CA's key is lost."""
+        return self.current is not None and not self.state.issuer.key
 
     @property
     def has_key(self) -> bool:
@@ -73,20 +62,16 @@ class HostCertificate:
             return False
         if not request and not ca.is_host_public_key(request := self._file("server.key").content):
             return True
-        authority = self.folder.read_certificate(self.folder.issuer)
-        return ca.certificate_needs_renewal(self.current, authority, request, self._spec, self.service.renew_days, utc_now())
-
-    def require_trusted_issuer(self) -> None:
-        if self.newer_cas is not None and self.folder.read_certificate(self.folder.issuer) not in load_certificates(self.trusted.encode()):
-            raise ca.CaError(f"{self.service.host} needs a certificate, but the other hosts no longer trust this CA: get the newer folder, and run this again")
+        return ca.certificate_needs_renewal(self.current, self.state.issuer.certificate, request, self._spec, self.service.renew_days, utc_now())
 
     def issue(self, request: bytes) -> x509.Certificate:
-        new = ca.issue_certificate(self.folder.load_authority(self.folder.issuer), request, self._spec, utc_now())
+        """The caller must record the certificate before the host gets it."""
+        new = ca.issue_certificate(records.load_authority(self.state.issuer), request, self._spec, utc_now())
         host, key_file = self.service.host, self.service.path("server.key")
         with_same_key = self.current if self._has_key_of(new) else None
         # PostgreSQL would accept a new certificate for a revoked key, because its list has only the earlier serial numbers.
-        serials = self.folder.list_serials(certificate_key_hash(new)) | ({with_same_key.serial_number} if with_same_key else set())
-        if serials & self.folder.list_revoked(self.folder.issuer):
+        serials = records.list_serials(self.recorded, certificate_key_hash(new)) | ({with_same_key.serial_number} if with_same_key else set())
+        if serials & records.list_revocations(self.recorded).keys():
             raise ca.CaError(
                 f"the key {key_file} on {host} was revoked with its server: take the host out of the inventory, or delete the key and run add_server.yml"
             )
@@ -96,24 +81,23 @@ class HostCertificate:
                 f"{host} has the key of another server, {with_same_key.subject.rfc4514_string()}, so it is a copy of that machine: delete {key_file}"
                 f" on {host}, and run this again"
             )
-        self.folder.record_issued(new)
         return new
 
     def describe_key_change(self, new: x509.Certificate) -> dict[str, t.Any]:
         """The `new` certificate of a client and its `known` ones, unless it keeps its key. Rights go by the name, so earlier keys must end."""
         if not self.service.is_client or self._has_key_of(new):
             return {}
-        return {"new": identify_certificate(new), "known": [identify_certificate(each) for each in self.folder.read_client_copies(self.service.host)]}
+        return {
+            "new": identify_certificate(new),
+            "known": [identify_certificate(each) for each in records.list_client_certificates(self.recorded, self.service.host)],
+        }
 
     def list_missing_files(self, new: str = "") -> dict[str, str]:
         """The content of each file that the host lacks, or has with other content or permissions. `new` is its new certificate, as PEM."""
         wanted = {"server.pem": new or (ca.certificate_to_pem(self.current) if self.current and not self.is_kept else "")}
-        if self.newer_cas is None or self.current is None:
-            wanted["ca.pem"] = self.trusted
+        wanted["ca.pem"] = self.state.trusted_pem
         if self.service.takes_crl:
-            wanted["revoked.crl"] = self.crl
-        if self.newer_cas is None:  # the history is last, so that a host never claims a step that it has not taken
-            wanted[ca_history.FILE_NAME] = self.folder.history_for_host(self._file(ca_history.FILE_NAME).content)
+            wanted["revoked.crl"] = records.join_crls(self.state, self.recorded)
         return {name: text for name, text in wanted.items() if text and self._file(name) != HostFile("644 root root", text.strip().encode())}
 
     def _file(self, name: str) -> HostFile:
@@ -125,7 +109,7 @@ class HostCertificate:
     @functools.cached_property
     def _present_names(self) -> kept_names.Names:
         own_name = ca.subject_alternative_names(self.service.names)[0]
-        return kept_names.read_present_names(self.current, load_certificates(self.trusted.encode()), own_name)
+        return kept_names.read_present_names(self.current, load_certificates(self.state.trusted_pem.encode()), own_name)
 
     @functools.cached_property
     def _spec(self) -> ca.CertificateSpec:
