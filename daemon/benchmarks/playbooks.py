@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "molecule" / "shared"))
 
-from support import releases
+from support import admin_key, releases
 from support.environment import Environment, Run
 from support.hosts import PROJECT, TESTHOSTS, HostError
 from support.probes import Probes, running_probes
@@ -145,7 +145,7 @@ def measure_recovery(release: releases.Release, root: Path, samples: Samples) ->
         variables = {
             "sso_recover_dump": str(dump),
             "sso_recover_secret": str(dump.with_name("secret.age")),
-            "sso_backup_passphrase_file": str(backups / "passphrase"),
+            "sso_backup_passphrase_file": str(admin_key.write_passphrase(lost, root / "passphrase")),
             "sso_wheelhouse": str(root / lost.name / "wheelhouse"),
         }
         record(samples, "`recover.yml` for one host", run_anew(new, "recover", "-e", json.dumps(variables)))

@@ -290,7 +290,7 @@ def check_backup_passphrase(module: SsoModule, spec: Fields, sha256: str) -> lis
     except SsodError as error:
         if error.problem != "wrong-passphrase":
             raise
-        module.warn(f"the passphrase does not open {spec['path']}, so the new backup and later snapshots get another one: keep both passphrases")
+        module.warn(f"the passphrase does not open {spec['path']}, so the new backup and later snapshots get another one. Earlier ones keep theirs")
         return ["the passphrase does not open it"]
     return []
 

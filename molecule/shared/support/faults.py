@@ -9,6 +9,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from . import admin_key
 from .environment import Environment
 from .waiting import wait_for
 
@@ -50,21 +51,23 @@ def heal(env: Environment, host: str, others: Iterable[str]) -> None:
 
 
 def _sign_with_ca(env: Environment, certificate: x509.CertificateBuilder) -> bytes:
-    directory = env.state / "control" / "pki"
-    authority = x509.load_pem_x509_certificate((directory / "ca.pem").read_bytes())
-    key = serialization.load_pem_private_key((directory / "ca.key").read_bytes(), None)
+    present = admin_key.read_state(env)["authorities"][0]
+    authority = x509.load_pem_x509_certificate(present["pem"].encode())
+    key = serialization.load_pem_private_key(present["key"].encode(), None)
     certificate = certificate.issuer_name(authority.subject).serial_number(x509.random_serial_number())
     return certificate.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)  # type: ignore[arg-type]
 
 
 def record_former_client_certificate(env: Environment, host: str) -> None:
-    """Leave on the control node what it would have if this server had once been a client."""
+    """Leave on the servers what they would have if this server had once been a client."""
     now, key = datetime.now(UTC), ec.generate_private_key(ec.SECP256R1())
     new = x509.CertificateBuilder(subject_name=x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, f"client {host}")]), public_key=key.public_key())
     new = new.not_valid_before(now - timedelta(days=9)).not_valid_after(now + timedelta(days=9))
     new = new.add_extension(x509.SubjectAlternativeName([x509.DNSName(host)]), critical=False)
     new = new.add_extension(x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False)
-    (env.state / "control" / "pki" / "issued" / f"{host}-as-client.pem").write_bytes(_sign_with_ca(env, new))
+    pem = _sign_with_ca(env, new)
+    for server in env.servers:
+        env.ssh(server, f"cat >{admin_key.DIRECTORY}/host-{host}-as-client.pem && chmod 644 {admin_key.DIRECTORY}/host-*", stdin=pem, check=False)
 
 
 def reissue_certificate(env: Environment, host: str, days: int) -> None:

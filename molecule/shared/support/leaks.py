@@ -15,7 +15,11 @@ import tarfile
 import threading
 import time
 from pathlib import Path
+from typing import Any
 
+from cryptography.hazmat.primitives import serialization
+
+from . import admin_key
 from .environment import Environment
 from .waiting import wait_for
 
@@ -25,7 +29,7 @@ OPEN_BACKUP = """
 import sys, pyrage
 for attempts_left in reversed(range(20)):
     try:
-        sys.stdout.buffer.write(pyrage.passphrase.decrypt(open(sys.argv[1], 'rb').read(), open(sys.argv[2]).read().strip()))
+        sys.stdout.buffer.write(pyrage.passphrase.decrypt(open(sys.argv[1], 'rb').read(), open(sys.argv[2]).read().removesuffix('\\n')))
         break
     except pyrage.DecryptError as error:
         if not attempts_left or not str(error).startswith('Excessive work parameter'):
@@ -44,18 +48,30 @@ def passphrase_backups(environment: Environment) -> list[Path]:
     return sorted(matches, key=lambda path: path.stat().st_mtime)
 
 
+def _admin_secrets(environment: Environment) -> dict[str, bytes]:
+    """The admin key, and the key of each CA as a number and as a line of its PEM."""
+    if not admin_key.key_file(environment).exists():  # release 0.5.0
+        return {}
+    matches = {"the admin key": admin_key.read_key(admin_key.key_file(environment))}
+    for number, pem in enumerate(filter(None, (each["key"] for each in admin_key.read_state(environment)["authorities"]))):
+        key: Any = serialization.load_pem_private_key(pem.encode(), None)
+        matches[f"the key of CA {number}"] = key.private_numbers().private_value.to_bytes(32)
+        matches[f"the key of CA {number} in PEM"] = pem.splitlines()[2].encode()
+    return matches
+
+
 def _secrets_in_backups(environment: Environment) -> dict[str, bytes]:
     """The present and earlier passphrases, and every key in the backups on the control node that have a passphrase."""
-    directory = environment.state / "control" / "backup"
-    passphrases = [*sorted(directory.glob("passphrase.until-*")), directory / "passphrase"]
-    matches = {f"the backup's {path.name}": path.read_text(encoding="utf-8").strip().encode() for path in passphrases}
+    passphrases = [each.encode() for each in reversed(admin_key.list_passphrases(environment))]
+    matches = {f"the backups' passphrase {number}": each for number, each in enumerate(passphrases, 1)}
     backups = passphrase_backups(environment)
-    assert backups, f"there is no backup below {directory}"
+    assert backups, f"there is no backup below {environment.state}"
     for backup in backups:
-        attempts = ((path, subprocess.run([sys.executable, "-c", OPEN_BACKUP, backup, path], capture_output=True, check=False)) for path in passphrases)
-        path, done = next(((path, done) for path, done in attempts if done.returncode == 0), (None, None))
-        assert path and done, f"no passphrase opens {backup}"
-        first = passphrases.index(path)
+        command = [sys.executable, "-c", OPEN_BACKUP, backup, "/dev/stdin"]
+        attempts = ((each, subprocess.run(command, input=each, capture_output=True, check=False)) for each in passphrases)
+        passphrase, done = next(((each, done) for each, done in attempts if done.returncode == 0), (None, None))
+        assert passphrase and done, f"no passphrase opens {backup}"
+        first = passphrases.index(passphrase)
         passphrases = passphrases[first:] + passphrases[:first]  # the next backup probably has this passphrase, or the one after it
         for key in json.loads(done.stdout)["keys"]:
             matches[f"the master secret {key['id']}"] = base64.b64decode(key["secret"])
@@ -145,7 +161,7 @@ class LeakSearch:
 
     def leaks(self) -> list[str]:
         """The name of every place that contains one of the secrets."""
-        all_secrets = self.secrets | _secrets_in_backups(self._environment)
+        all_secrets = self.secrets | _secrets_in_backups(self._environment) | _admin_secrets(self._environment)
         places = [(text[:80].decode(errors="replace"), text) for text in list(self._process_texts)]
         places += [(log.name, log.read_bytes()) for log in self._environment.state.glob("*.log")]
         for host in self._environment.variables:

@@ -34,7 +34,7 @@ def make_shell(module: SsoModule) -> t.Callable[[str], str]:
 
 def find_fault(module: SsoModule, argv: t.Sequence[str], content: str) -> str:
     """Let a program check a private file with this content. `%s` stands for its path. Return the program's complaint, or ""."""
-    with tempfile.NamedTemporaryFile(dir=module.tmpdir) as file:
+    with tempfile.NamedTemporaryFile() as file:
         file.write(content.encode())
         file.flush()
         code, output, errors = module.run_command([each.replace("%s", file.name) for each in argv], expand_user_and_vars=False, cwd="/")

@@ -16,7 +16,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import
 # The ends of the names, because Mitogen has its own variants.
 UNORDERED_STRATEGIES = ("free", "host_pinned")
 # Ansible's own warnings that ask nothing of a person.
-HARMLESS_WARNINGS = ("is using the discovered Python interpreter", "Could not match supplied host pattern")
+HARMLESS_WARNINGS = ("is using the discovered Python interpreter", "Could not match supplied host pattern", "Module remote_tmp ")
 
 
 def refuse_without_lockstep(action: ActionBase, variables: t.Mapping[str, t.Any], *, allow_serial: bool = False) -> dict[str, t.Any] | None:
