@@ -1,3 +1,3 @@
 ---
-# The name of this environment. The control node keeps the CA and the backups of each environment under its name.
+# The name of this environment. Give each environment its own, because its admin key is ~/.config/holdfast/NAME/admin.key.
 sso_environment: embedded
