@@ -2,7 +2,7 @@
 security_fixes:
   - >-
     A new key of a client revokes its earlier keys. Before, the old machine of a rebuilt client could read all that the client may read.
-    If you have rebuilt a client under an earlier release, delete ``/etc/ssoctl/tls`` on it, and run ``site.yml`` with a current folder.
+    If you have rebuilt a client under an earlier release, delete ``/etc/ssoctl/tls`` on it, and run ``site.yml``.
     That revokes all its earlier keys.
   - >-
     remove_client.yml - take the client's name out of all applications and roles. Before, a client that was off during its removal could go
@@ -13,7 +13,7 @@ security_fixes:
 breaking_changes:
   - >-
     A client gets a certificate for a new key only if Ansible can log in to one server that reaches the SSO database, also with ``--limit``.
-    Otherwise, the run refuses that client: bring the server or the database back, and run it again. A renewal needs no server.
+    Otherwise, the run refuses that client: bring the server or the database back, and run it again. A renewal needs no database.
   - Two machines cannot share one client name, because the second one revokes the key of the first. Give each its own inventory name.
   - To add a removed client again, also add it to its applications, with ``ssoctl application users APP --add certificate:HOST``.
   - >-

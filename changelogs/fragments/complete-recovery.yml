@@ -1,7 +1,7 @@
 ---
 breaking_changes:
   - >-
-    recover.yml and restore_database.yml fail if they could make no backup of the master secret, for example with a retired passphrase, or
+    recover.yml and restore_database.yml fail if they could make no backup of the master secret, or
     if a delivery of a server fails. The data is back all the same, and the last lines say what is left.
   - >-
     recover.yml does not continue a recovery from a snapshot that release 0.5.0 has begun. Complete it with that release.
