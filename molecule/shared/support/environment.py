@@ -127,6 +127,19 @@ class Environment(Hosts):
         finally:
             self.inventories, self.collections = previous
 
+    @contextmanager
+    def at_home(self, home: Path) -> Iterator[None]:
+        """Inside this context, playbooks run on a laptop with this home directory. It shares only the built packages, and the settings of pip."""
+        (home / ".config").mkdir(parents=True, exist_ok=True)
+        for name in (".cache", ".config/pip"):
+            if not (home / name).is_symlink():
+                (home / name).symlink_to(Path.home() / name)
+        previous, self.environ = self.environ, self.environ | {"HOME": str(home)}
+        try:
+            yield
+        finally:
+            self.environ = previous
+
     # --- Ansible
 
     def _process_environment(self) -> dict[str, str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta
 
@@ -66,8 +67,9 @@ def record_former_client_certificate(env: Environment, host: str) -> None:
     new = new.add_extension(x509.SubjectAlternativeName([x509.DNSName(host)]), critical=False)
     new = new.add_extension(x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False)
     pem = _sign_with_ca(env, new)
+    path = f"{admin_key.DIRECTORY}/host-{hashlib.sha256(pem).hexdigest()[:24]}.pem"
     for server in env.servers:
-        env.ssh(server, f"cat >{admin_key.DIRECTORY}/host-{host}-as-client.pem && chmod 644 {admin_key.DIRECTORY}/host-*", stdin=pem, check=False)
+        env.ssh(server, f"cat >{path} && chmod 644 {path}", stdin=pem, check=False)
 
 
 def reissue_certificate(env: Environment, host: str, days: int) -> None:

@@ -93,12 +93,14 @@ def test_keys_stay_out_of_swap_or_the_status_says_so(host: Host) -> None:
         ("/etc/ssod/ssod.toml", "root", "ssod", 0o640),
         ("/etc/ssod/tls/server.key", "root", "ssod", 0o640),
         ("/etc/ssod/sealing-key.cred", "root", "root", 0o600),
+        ("/etc/ssod/admin/state", "root", "root", 0o644),  # it is encrypted, and ssod puts it into the snapshots
+        ("/etc/ssod/admin/backup", "root", "root", 0o600),
         ("/var/lib/ssod", "ssod", "ssod", 0o700),
         ("/var/log/ssod/audit.log", "ssod", "ssod", 0o600),
     ],
 )
 def test_files_have_the_right_owner_group_and_mode(host: Host, path: str, user: str, group: str, mode: int) -> None:
-    """Other users have no access."""
+    """Other users can read no secret."""
     file = host.file(path)
     assert (file.user, file.group, oct(file.mode & 0o777)) == (user, group, oct(mode))
 
