@@ -57,8 +57,9 @@ def test_metrics_and_status_show_the_lost_master(env: Environment, outage: Outag
     assert env.server(outage.survivors[-1])["sentence"].startswith(f"detached: master {outage.old} not seen for")
 
 
-def test_promoted_standby_is_the_master_of_a_newer_epoch(env: Environment, outage: Outage) -> None:
-    outage.promotion_started = env.run_playbook("promote_master", "-e", f"sso_new_master={outage.new}").started
+def test_promoted_standby_is_the_master_of_a_newer_epoch(env: Environment, outage: Outage, tmp_path: Path) -> None:
+    """The person has no admin key."""
+    outage.promotion_started = env.run_playbook("promote_master", "-e", f"sso_new_master={outage.new} sso_admin_key_file={tmp_path}/admin.key").started
     env.wait_until_healthy(outage.survivors)
     assert env.server(outage.new)["mastership"] == "active"
     assert env.server(outage.new)["epoch"] > outage.epoch

@@ -85,9 +85,9 @@ def promote_with_kills(env: Environment) -> set[str]:
     return {point.partition(" | ")[0].rpartition(" : ")[2].partition(" on ")[0] for point in points}
 
 
-def test_planned_move_needs_no_backup_and_seals_as_the_inventory_says(env: Environment, probes: Probes) -> None:
+def test_planned_move_needs_no_passphrase_and_seals_as_the_inventory_says(env: Environment, probes: Probes, tmp_path: Path) -> None:
     recording = probes.record()
-    run = env.run_playbook(*PROMOTE, "-e", "sso_backup_dir=/nonexistent", "-e", "sso_sealing_with_key=host")
+    run = env.run_playbook(*PROMOTE, "-e", f"sso_admin_key_file={tmp_path}/admin.key sso_backup_dir={tmp_path}/backup", "-e", "sso_sealing_with_key=host")
     assert "s1 now stores the keyring on its disk, sealed with sealing-key-host" in run.text
     assert "move the line of s1 from group sso_servers to sso_standbys" in run.text
     assert_working_master(env)
@@ -101,7 +101,7 @@ def test_planned_move_needs_no_backup_and_seals_as_the_inventory_says(env: Envir
 def test_wrong_passphrase_and_outdated_backup_change_nothing(env: Environment, outdated_backup: Path, tmp_path: Path) -> None:
     before, wrong = fingerprint(env), tmp_path / "wrong"
     wrong.write_text("not the passphrase at all", encoding="utf-8")
-    refusal = env.run_failing_playbook(*PROMOTE, "-e", f"sso_backup_passphrase_file={wrong}").text
+    refusal = env.run_failing_playbook(*PROMOTE, "-e", f"sso_admin_key_file={tmp_path}/admin.key sso_backup_passphrase_file={wrong}").text
     assert f"the passphrase came from {wrong}" in refusal
     assert "the reminder of the backup is: passphrase of environment" in refusal
     assert "does not have the whole keyring" in env.run_failing_playbook(*PROMOTE, "-e", f"sso_restore_file={outdated_backup}").text
@@ -131,14 +131,15 @@ def test_killed_runs_stop_no_decryption_and_leave_no_passphrase(env: Environment
 
 
 @pytest.mark.parametrize("is_killed", [False, True] if os.environ.get("HOLDFAST_FAULT_RUNS") else [False])
-def test_rebooted_server_becomes_the_master_and_stays_it(env: Environment, probes: Probes, report: Report, is_killed: bool) -> None:
+def test_rebooted_server_becomes_the_master_and_stays_it(env: Environment, probes: Probes, report: Report, is_killed: bool, tmp_path: Path) -> None:
+    """The control node needs no backup, because s1 has a copy."""
     lose_all_standbys(env)
     reboot(env, probes)
     assert env.server("s1")["key_id"] is None
     if is_killed:
         assert "Restore the backup" in promote_with_kills(env)
     else:
-        report.seconds("promote_plain_server", env.run_playbook(*PROMOTE).seconds)
+        report.seconds("promote_plain_server", env.run_playbook(*PROMOTE, "-e", f"sso_backup_dir={tmp_path}/backup").seconds)
     assert_working_master(env)
     assert env.run_playbook(*PROMOTE).changed == 0
 
