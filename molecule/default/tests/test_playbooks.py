@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 import yaml
+from support.admin_key import key_file
 from support.environment import Environment, Run
-from support.leaks import passphrase_backups
 from support.report import Report
 
 VERBOSE = ("-vvv", "--diff")
@@ -34,9 +34,9 @@ def test_site_runs_few_tasks_and_warns_of_nothing(check_run: Run) -> None:
 def test_site_ends_with_what_a_person_must_know(env: Environment, check_run: Run) -> None:
     summary = check_run.output.partition("SUMMARY of environment")[2]
     end = env.ssh("sso1", 'date -u +%F -d "$(openssl x509 -in /etc/ssod/tls/server.pem -noout -enddate | cut -d= -f2)"').strip()
-    files = [env.state / "control/pki", env.state / "control/backup/passphrase", passphrase_backups(env)[-1]]
+    key = f"the admin key, apart from the snapshots: {key_file(env)}"
     lines = ["server sso1: works", "/srv/snapshots %h: works", "Outside these hosts: not known", "Notified of problems: NOBODY", f"to expire: {end}"]
-    assert [each for each in [*map(str, files), *lines] if each not in summary] == []
+    assert [each for each in [key, *lines] if each not in summary] == []
 
 
 def test_the_key_for_snapshots_is_not_shown(env: Environment, check_run: Run) -> None:

@@ -7,6 +7,7 @@ import secrets
 import shlex
 
 import pytest
+from support.admin_key import list_passphrases
 from support.environment import Environment
 from support.waiting import wait_for
 
@@ -28,7 +29,7 @@ def test_a_change_is_saved_in_a_snapshot_that_the_backups_passphrase_opens(env: 
         unpack = f"""set -e; cd "$(mktemp -d -p /run)"; trap 'rm -r "$PWD"' EXIT; umask 077; cat >passphrase
             ssoctl snapshot unpack {shlex.quote(f"{DIRECTORY}/{snapshot}")} --output unpacked --passphrase-file passphrase >&2
             cat unpacked/database.sqlite"""
-        return name.encode() in env.ssh_bytes("sso1", unpack, stdin=(env.state / "control/backup/passphrase").read_bytes())
+        return name.encode() in env.ssh_bytes("sso1", unpack, stdin=list_passphrases(env)[0].encode())
 
     env.api("sso1", "PUT", f"/v1/applications/{name}", {"enabled": True, "users": ["user:root"], "fields": []})
     wait_for(is_saved, "a new snapshot has the change")
