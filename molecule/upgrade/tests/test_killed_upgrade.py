@@ -10,7 +10,7 @@ import base64
 from collections.abc import Callable
 
 import pytest
-from support import releases
+from support import admin_key, releases
 from support.environment import Environment
 from support.interrupts import kill_until_it_finishes
 from support.releases import Release
@@ -26,6 +26,16 @@ def decrypts(env: Environment, _start_from_the_previous_release: None) -> Callab
     env.api("m1", "PUT", "/v1/applications/kept", {"enabled": True, "users": ["group:sso-admins"], "fields": []})
     ciphertext = env.api("m1", "POST", "/v1/encrypt", where | {"plaintext": plaintext})["ciphertext"]
     return lambda host: env.api(host, "POST", "/v1/decrypt", where | {"ciphertext": ciphertext})["plaintext"] == plaintext
+
+
+@pytest.fixture(scope="module", autouse=True)
+def old_files(env: Environment, _start_from_the_previous_release: None) -> dict[str, str]:
+    """The CA and the passphrase, as the previous release has written them."""
+    return read_old_files(env)
+
+
+def read_old_files(env: Environment) -> dict[str, str]:
+    return {name: (env.state / "control" / name).read_text(encoding="utf-8") for name in ("pki/ca.pem", "pki/ca.key", "backup/passphrase")}
 
 
 def install(env: Environment, release: Release) -> None:
@@ -62,6 +72,13 @@ def test_status_and_ssoctl_show_the_new_build(env: Environment) -> None:
     assert running_versions(env) == {version}
     assert {env.ssh(host, "ssoctl --version").strip() for host in env.servers} == {version}
     assert version in env.ssh("s1", "ssoctl status")
+
+
+def test_servers_have_the_ca_of_the_folder_and_the_admin_key_has_its_passphrase(env: Environment, old_files: dict[str, str]) -> None:
+    authority = {"pem": old_files["pki/ca.pem"], "key": old_files["pki/ca.key"]}
+    assert [host for host in env.servers if admin_key.read_state(env, host)["authorities"] != [authority]] == []
+    assert admin_key.read_passphrases(admin_key.key_file(env)) == [old_files["backup/passphrase"].strip()]
+    assert read_old_files(env) == old_files
 
 
 def test_another_run_changes_nothing(env: Environment) -> None:
