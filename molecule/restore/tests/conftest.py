@@ -12,7 +12,7 @@ from support.environment import Environment
 
 @pytest.fixture(scope="session")
 def backups(env: Environment) -> Path:
-    """The control node's folder with the backups and their passphrase."""
+    """The control node's folder with the backups."""
     return env.state / "control" / "backup"
 
 

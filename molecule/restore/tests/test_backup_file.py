@@ -6,13 +6,13 @@ import json
 import os
 import pty
 import subprocess
-from pathlib import Path
 
+from support.admin_key import list_passphrases
 from support.environment import Environment
 from support.leaks import passphrase_backups
 
 
-def test_debians_age_opens_the_backup_with_the_passphrase(env: Environment, backups: Path) -> None:
+def test_debians_age_opens_the_backup_with_the_passphrase(env: Environment) -> None:
     """age reads a passphrase only from a terminal."""
     ours, theirs = pty.openpty()
     command = ["setsid", "--ctty", "age", "--decrypt", passphrase_backups(env)[0]]
@@ -21,7 +21,7 @@ def test_debians_age_opens_the_backup_with_the_passphrase(env: Environment, back
         prompt = b""
         while b":" not in prompt:
             prompt += terminal.read(1024)
-        terminal.write((backups / "passphrase").read_bytes().strip() + b"\n")
+        terminal.write(list_passphrases(env)[0].encode() + b"\n")
         opened = age.communicate(timeout=120)[0]
     assert age.returncode == 0
     assert [key["id"] for key in json.loads(opened)["keys"]] == [env.server("m1")["key_id"]]

@@ -1,5 +1,5 @@
 """Saves an environment in two files: a dump of the database and a backup of the secret. The playbook `drill` checks the files. Then the
-environment is recovered from them to empty hosts with other names, another CA and other groups.
+environment is recovered from them to empty hosts with other names and other groups. This copy gets only the passphrase, so it has another CA.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
+from support import admin_key
 from support.environment import Environment
 from support.hosts import PROJECT
 from support.report import Report
@@ -24,7 +25,7 @@ RENAMED = ["-e", json.dumps({"sso_recover_principals": {"group:old-team": "group
 
 
 class Disaster(NamedTuple):
-    """`files` has the two files, their manifest and the passphrase. `environment` is the old site's last status of it."""
+    """`files` has the directory of the dump, and the passphrase. `environment` is the old site's last status of it."""
 
     files: Path
     environment: dict[str, Any]
@@ -59,10 +60,11 @@ def disaster(env: Environment, backups: Path) -> Iterator[Disaster]:
     directory = env.state / "elsewhere"
     files = directory / "files"
     files.mkdir(parents=True, exist_ok=True)
-    for source in (*newest_manifest(backups).parent.iterdir(), backups / "passphrase"):
+    for source in newest_manifest(backups).parent.iterdir():
         shutil.copyfile(source, files / source.name)
+    admin_key.write_passphrase(env, files / "passphrase")
     hosts = {name: {key: value for key, value in env.variables[name].items() if key.startswith("ansible_")} for name in (NEW_SERVER, NEW_DATABASE)}
-    variables = {"sso_environment": "elsewhere", "sso_pki_dir": f"{directory}/pki", "sso_backup_dir": f"{directory}/backup"}
+    variables = {"sso_environment": "elsewhere", "sso_control_dir": str(directory)}
     children = {"sso_database": {"hosts": {NEW_DATABASE: {}}}, "sso_servers": {"children": {"sso_master": {"hosts": {NEW_SERVER: {}}}}}}
     (directory / "hosts.yml").write_text(json.dumps({"all": {"vars": variables, "hosts": hosts, "children": children}}), encoding="utf-8")
     state = Disaster(files, env.status("m1")["environment"])
@@ -88,7 +90,7 @@ def test_environment_is_saved_while_a_standby_is_off(env: Environment, backups: 
 
 def test_drill_opens_a_sample_of_every_application(env: Environment, backups: Path, report: Report) -> None:
     use_installed_ssod(env, "db1")
-    # Until the last backup, shares opened the snapshots. A busy master takes minutes to make the next one by itself.
+    # A busy master takes minutes to make the next snapshot by itself.
     env.ssh(env.master(), "ssoctl snapshot create")
     drill = env.run_playbook("drill", "-vvv")
     result = json.loads(max(backups.glob("environment/drills/*.json")).read_text(encoding="utf-8"))
@@ -119,6 +121,12 @@ def test_drills_leave_the_environment_as_it_was(env: Environment, backups: Path)
     assert env.status("m1")["environment"]["id"] == json.loads(newest_manifest(backups).read_text(encoding="utf-8"))["environment_id"]
 
 
+def test_admin_key_is_refused_under_another_name(env: Environment, disaster: Disaster) -> None:
+    refusal = env.run_failing_playbook("recover", *disaster.options(), "-e", f"sso_admin_key_file={admin_key.key_file(env)}")
+    assert f"the data is that of environment {env.name}, and sso_environment is elsewhere. Two environments must not share a key" in refusal.text
+    assert refusal.changes == []
+
+
 def test_check_mode_predicts_the_recovery_and_changes_nothing(env: Environment, disaster: Disaster) -> None:
     assert env.run_playbook("recover", *disaster.options(), "--check").changed > 0
     assert [path for path in ("/etc/ssod", "/opt/ssod", "/var/lib/holdfast-recovery") if env.host(NEW_SERVER).file(path).exists] == []
@@ -146,7 +154,14 @@ def test_recovery_that_was_killed_twice_is_completed(env: Environment, disaster:
 
 
 def test_site_changes_nothing_after_a_recovery(env: Environment, disaster: Disaster) -> None:
-    assert env.run_playbook("site", "-e", f"sso_backup_passphrase_file={disaster.files / 'passphrase'}").changes == []
+    assert env.run_playbook("site").changes == []
+
+
+def test_copy_has_the_passphrase_but_its_own_admin_key_and_ca(env: Environment, disaster: Disaster) -> None:
+    own, original = disaster.files.with_name("admin.key"), admin_key.key_file(env)
+    assert admin_key.read_passphrases(own) == admin_key.read_passphrases(original)[:1]
+    assert admin_key.read_key(own) != admin_key.read_key(original)
+    assert admin_key.read_state(env)["authorities"][0]["pem"] not in env.ssh(NEW_SERVER, "cat /etc/ssod/tls/ca.pem")
 
 
 def test_only_the_forged_row_of_the_dump_is_rejected(env: Environment, disaster: Disaster) -> None:
@@ -194,8 +209,9 @@ def test_unsigned_dump_is_recovered_only_if_its_rights_are_adopted(release: str,
     shutil.copyfile(stored / "passphrase", files / "passphrase")
     (removal,) = re.findall(r"## On every SSO server\n```\n(.*?)```", (PROJECT / "docs" / "operations" / "removal.md").read_text(encoding="utf-8"), re.DOTALL)
     env.ssh(NEW_SERVER, f"{removal}\nrm -rf /var/lib/holdfast-recovery /var/log/ssod /var/backups/ssod")
-    env.ssh(NEW_DATABASE, "runuser -u postgres -- dropdb --force --if-exists sso && rm -f /var/lib/holdfast-recovery /etc/postgresql/*/*/conf.d/holdfast.conf")
-    variables = {"sso_backup_dir": f"{files}/backup", "sso_recover_principals": {"group:billing-admins": "group:sso-admins", "group:auditors": "group:users"}}
+    env.ssh(NEW_DATABASE, "runuser -u postgres -- dropdb --force --if-exists sso")
+    env.ssh(NEW_DATABASE, "rm -rf /var/lib/holdfast-recovery /etc/postgresql/*/*/conf.d/holdfast.conf /etc/postgresql/tls")
+    variables = {"sso_control_dir": str(files), "sso_recover_principals": {"group:billing-admins": "group:sso-admins", "group:auditors": "group:users"}}
     inventory = json.loads(env.inventories[0].read_text(encoding="utf-8"))
     if engine == "sqlite":
         del inventory["all"]["children"]["sso_database"]

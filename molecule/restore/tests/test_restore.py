@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from support.admin_key import list_passphrases
 from support.environment import Environment
 from support.hosts import TOOLS
 from support.leaks import passphrase_backups
@@ -34,8 +35,8 @@ def backup(env: Environment) -> bytes:
 
 
 @pytest.fixture
-def passphrase(backups: Path) -> bytes:
-    return (backups / "passphrase").read_bytes().strip()
+def passphrase(env: Environment) -> bytes:
+    return list_passphrases(env)[0].encode()
 
 
 def restore_error(env: Environment, backup: bytes, passphrase: bytes) -> str:
@@ -89,16 +90,18 @@ def test_backup_that_is_older_than_a_rotation_is_refused(env: Environment, backu
     assert "lacks a key that the database needs" in refusal
 
 
-def test_promotion_without_the_passphrase_is_refused(env: Environment) -> None:
-    env.run_failing_playbook("promote_master", "-vvv", "-e", "sso_new_master=m2", "-e", "sso_backup_passphrase_file=/dev/null")
+def test_promotion_without_the_passphrase_is_refused(env: Environment, tmp_path: Path) -> None:
+    refusal = env.run_failing_playbook("promote_master", "-vvv", "-e", f"sso_new_master=m2 sso_admin_key_file={tmp_path}/admin.key")
+    assert f"what opens the backup is not on this control node: {tmp_path}/admin.key" in refusal.text
     assert env.server("m2")["mastership"] == "passive"
 
 
-def test_promotion_restores_the_secret(env: Environment, decrypts_old_value: Callable[[str], bool], report: Report) -> None:
-    report.seconds("promote_with_restore", env.run_playbook("promote_master", "-vvv", "-e", "sso_new_master=m2").seconds)
+def test_promotion_restores_the_secret(env: Environment, decrypts_old_value: Callable[[str], bool], report: Report, tmp_path: Path) -> None:
+    """The control node has only the admin key, so the backup comes from m2."""
+    report.seconds("promote_with_restore", env.run_playbook("promote_master", "-vvv", "-e", f"sso_new_master=m2 sso_backup_dir={tmp_path}/backup").seconds)
     assert decrypts_old_value("m2")
     assert env.server("m2")["sealed_key_id"] is not None
 
 
-def test_second_restore_changes_nothing(env: Environment) -> None:
-    assert env.run_playbook("restore_secret", "-vvv", "-e", "sso_restore_host=m2").changed == 0
+def test_second_restore_changes_nothing(env: Environment, tmp_path: Path) -> None:
+    assert env.run_playbook("restore_secret", "-vvv", "-e", f"sso_restore_host=m2 sso_backup_dir={tmp_path}/backup").changed == 0

@@ -9,6 +9,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from support.admin_key import write_passphrase
+from support.administrators import opens_backup
 from support.environment import Environment
 from support.leaks import LeakSearch
 
@@ -80,9 +82,13 @@ def test_one_share_is_refused(env: Environment, variables: dict[str, Any], opene
 def test_two_shares_open_the_backup_and_none_is_left_on_the_host(env: Environment, variables: dict[str, Any], opened_shares: list[str]) -> None:
     standby = env.master_and_standby()[1]
     env.run_playbook("restore_secret", "-vvv", "-e", json.dumps(variables | {"sso_restore_host": standby, "sso_backup_share_files": opened_shares}))
-    assert [name for name in env.host(standby).file("/run").listdir() if "holdfast" in name] == []
+    assert [name for name in env.host(standby).file("/run").listdir() if "holdfast" in name] == ["holdfast-lease"]
 
 
-def test_passphrase_comes_back_only_on_request(env: Environment) -> None:
-    assert "the passphrase that was retired" in env.run_failing_playbook("backup_secret").text
-    assert env.run_playbook("backup_secret", "-e", "sso_backup_reuse_retired=passphrase").changed
+def test_passphrase_comes_back_only_on_request(env: Environment, backups: Path, tmp_path: Path) -> None:
+    assert "To give the backups a passphrase, run change_passphrase.yml" in env.run_failing_playbook("backup_secret").text
+    retired = write_passphrase(env, tmp_path / "retired")
+    change = ("change_passphrase", "-e", f"sso_new_passphrase_file={retired}")
+    assert f"{retired} has a retired passphrase" in env.run_failing_playbook(*change).text
+    env.run_playbook(*change, "-e", "sso_backup_reuse_retired=passphrase")
+    assert opens_backup(retired, newest_file(backups, "*.age"))
