@@ -7,6 +7,8 @@ platforms:
   - {name: m1, release: trixie, layers: [ssod], groups: [sso_servers, sso_master], user: admin}
   - {name: m2, release: bookworm, layers: [ssod], groups: [sso_servers, sso_standbys], user: admin}
   - {name: storage, release: trixie, groups: [spare]}
+  # It becomes a client before the loss.
+  - {name: web, release: trixie, groups: [spare]}
   # The next hosts are empty until the environment is recovered to them.
   - {name: new, release: bookworm, layers: [ssod], groups: [spare], user: admin}
   - {name: new-db, release: trixie, layers: [postgresql, ssod], groups: [spare], user: admin}

@@ -1,5 +1,5 @@
-"""The master loses its power during an upload, and then all hosts and the control node's folder are lost. The environment is recovered on
-empty hosts from the bucket and the passphrase.
+"""The master loses its power during an upload, and then all servers, their database and the control node are lost. A new laptop recovers the
+environment on empty hosts, from the bucket and the admin key. Only a client survives.
 """
 
 from __future__ import annotations
@@ -12,6 +12,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 import pytest
+from support import admin_key
+from support.administrators import newest_backup, opens_backup
 from support.environment import Environment
 from support.report import Report
 from support.snapshots import ARCHIVE, BUCKET, SFTP, VALUES, Storage, later_name, places, spoil, store, wait_until_saved
@@ -19,6 +21,8 @@ from support.waiting import wait_for
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 OLD_SITE, NEW_SITE = ["m1", "m2", "db1"], ["new", "new-db"]
+CLIENT_FILES = "cat /etc/ssoctl/tls/server.pem /etc/ssoctl/tls/ca.pem"
+OLD_PASSWORD = "from before the new admin key"
 # Packets to the S3 server pass at 20 kB/s, and all others at full speed.
 SLOW_UPLOADS = """set -e
 tc qdisc add dev host0 root handle 1: htb
@@ -28,16 +32,21 @@ tc filter add dev host0 parent 1: protocol ip u32 match ip dport 8333 0xffff flo
 
 
 class Disaster(NamedTuple):
-    """`saved` are the values that the status has called saved in the bucket, and `snapshot` is the one that has them."""
+    """`saved` are the values that the status has called saved in the bucket, and `snapshot` is the one that has them.
+
+    `safe` has the admin key and the files of rclone. `earlier` is a snapshot from before the last change of that key, and its passphrase is beside it.
+    """
 
     saved: dict[str, str]
     snapshot: str
     environment_id: str
     safe: Path
+    earlier: Path
+    client_inventory: Path
+    client_files: str
 
     def options(self, source: object = BUCKET) -> list[str]:
-        files = {"sso_backup_passphrase_file": self.safe / "passphrase", "sso_snapshot_rclone_config": self.safe / "rclone.conf"}
-        variables = {"sso_recover_snapshot": source, **files}
+        variables = {"sso_recover_snapshot": source, "sso_snapshot_rclone_config": self.safe / "rclone.conf"}
         return ["-vvv", *(word for name, value in variables.items() for word in ("-e", f"{name}={value}"))]
 
 
@@ -59,16 +68,38 @@ def cut_power_during_upload(env: Environment, master: str, size: int) -> int:
 
 
 def traces(env: Environment) -> list[str]:
-    """What a recovery has left on the new hosts, or on the control node. Every run may leave the file of its lock."""
+    """What a recovery has left on the new hosts, or on the control node."""
     paths = "/etc/ssod /opt/ssod/current /var/lib/holdfast-recovery /var/cache/holdfast-proof /run/holdfast-proof /usr/bin/rclone"
     on_hosts = [path for host in NEW_SITE for path in env.ssh(host, f"ls -d {paths}", check=False).split()]
-    return on_hosts + [str(path) for path in (env.state / "control").rglob("*") if path != env.state / "control/.lock"]
+    return on_hosts + [str(path) for path in (env.state / "control").rglob("*") if path != admin_key.key_file(env)]
+
+
+def set_client_up(env: Environment, inventory: Path) -> str:
+    """Returns its certificate and its CA."""
+    env.ssh(env.master(), "ssoctl application users payroll --add certificate:web")
+    with env.using(inventories=[*env.inventories, inventory]):
+        env.run_playbook("site", "--limit", "web")
+    return env.ssh("web", CLIENT_FILES)
+
+
+def replace_admin_key(env: Environment, storage: Storage, directory: Path) -> Path:
+    """Keep the last snapshot from before in the directory, with its passphrase. Returns that snapshot."""
+    store(env, env.master(), "first", OLD_PASSWORD)
+    name = wait_until_saved(env, env.master())[BUCKET]["snapshot"]
+    directory.mkdir()
+    (directory / name).write_bytes(storage.rclone("cat", f"{BUCKET}/{name}"))
+    admin_key.write_passphrase(env, directory / "passphrase")
+    env.run_playbook("change_passphrase")
+    return directory / name
 
 
 @pytest.fixture(scope="module")
 def disaster(env: Environment, storage: Storage, write_inventory: Callable[..., Path], report: Report) -> Iterator[Disaster]:
-    master, control = env.master_and_standby()[0], env.state / "control"
+    master, control, safe = env.master_and_standby()[0], env.state / "control", storage.config.parent
     environment_id = env.status(master)["environment"]["id"]
+    client_inventory = write_inventory("client", {}, sso_clients=["web"])
+    client_files = set_client_up(env, client_inventory)
+    earlier = replace_admin_key(env, storage, env.state / "earlier")
     env.sql("db1", "INSERT INTO role_member (role, principal) VALUES ('sso_administrator', 'user:nobody')")
     saved = {f"large-{number}": secrets.token_urlsafe(30_000) for number in range(12)} | {"first": "changed at last"}
     for name, password in saved.items():
@@ -80,15 +111,16 @@ def disaster(env: Environment, storage: Storage, write_inventory: Callable[..., 
     assert size // 20 < received < size
     for host in set(OLD_SITE) - {master}:
         env.power("off", host)
-    shutil.copy(control / "backup" / "passphrase", storage.config.parent)
+    shutil.copy(admin_key.key_file(env), safe)
     shutil.rmtree(control)
+    control.mkdir(mode=0o700)
+    shutil.copy(safe / "admin.key", control)
     # The new environment has the old name and the old bucket, so its snapshots join the old ones.
     variables = {"sso_environment": env.name, "sso_control_dir": str(control), "sso_snapshot_interval": 1}
     variables["sso_snapshot_places"] = [{"path": BUCKET, "keep_last": 1, "keep_daily": 0}]
-    with env.using(inventories=[write_inventory("new", variables, sso_servers=["new"], sso_database=["new-db"])]):
-        yield Disaster(saved, snapshot, environment_id, storage.config.parent)
-    # Only now may the search for leaks read the old disks, and the passphrase in its usual place.
-    shutil.copy(storage.config.with_name("passphrase"), control / "backup")
+    with env.using(inventories=[write_inventory("new", variables, sso_servers=["new"], sso_database=["new-db"])]), env.at_home(env.state / "laptop"):
+        yield Disaster(saved, snapshot, environment_id, safe, earlier, client_inventory, client_files)
+    # Only now may the search for leaks read the old disks.
     for host in OLD_SITE:
         env.power("on", host)
 
@@ -152,7 +184,7 @@ def test_killed_recovery_is_completed(env: Environment, disaster: Disaster, repo
 
 
 def test_nothing_unpacked_is_left_and_the_master_secret_has_a_new_backup(env: Environment, disaster: Disaster) -> None:
-    assert list((env.state / "control").rglob("*.sqlite")) == []
+    assert [path for directory in ("control", "laptop") for path in (env.state / directory).rglob("*.sqlite")] == []
     assert [env.ssh(host, "ls -d /var/cache/holdfast-proof /run/holdfast-proof /var/tmp/*.snapshot", check=False) for host in NEW_SITE] == ["", ""]
     assert "new:/var/backups" in env.status("new")["environment"]["backup_place"]
 
@@ -160,6 +192,14 @@ def test_nothing_unpacked_is_left_and_the_master_secret_has_a_new_backup(env: En
 def test_every_saved_value_is_back(env: Environment, disaster: Disaster) -> None:
     assert {name: env.api("new", "GET", f"{VALUES}/{name}?reveal=true")["properties"]["password"] for name in disaster.saved} == disaster.saved
     assert env.request("new", "GET", f"{VALUES}/unsaved")[0] == 404
+
+
+def test_admin_key_is_unchanged_and_the_client_keeps_its_certificate(env: Environment, disaster: Disaster) -> None:
+    assert admin_key.key_file(env).read_bytes() == (disaster.safe / "admin.key").read_bytes()
+    with env.using(inventories=[*env.inventories, disaster.client_inventory]):
+        env.run_playbook("site", "--limit", "web", *disaster.options())
+    assert env.ssh("web", CLIENT_FILES) == disaster.client_files
+    assert disaster.saved["first"] in env.ssh("web", "ssoctl config get payroll first --reveal")
 
 
 def test_row_that_no_server_has_signed_grants_nothing(env: Environment, disaster: Disaster) -> None:
@@ -181,13 +221,26 @@ def test_another_snapshot_does_not_replace_the_recovered_environment(env: Enviro
     assert "new holds an environment already" in env.run_failing_playbook("recover", *disaster.options("append:archive")).text
 
 
-def test_same_passphrase_opens_the_snapshots_of_the_new_master(env: Environment, disaster: Disaster) -> None:
-    assert f"{BUCKET}/{wait_until_saved(env, 'new')[BUCKET]['snapshot']}" in env.run_playbook("drill", *disaster.options()).text
+def test_only_the_present_passphrase_opens_the_snapshots_of_the_new_master(env: Environment, disaster: Disaster, tmp_path: Path) -> None:
+    """A drill tests only the file that it is given, although the admin key is there too."""
+    newest = f"{BUCKET}/{wait_until_saved(env, 'new')[BUCKET]['snapshot']}"
+    drill = ("drill", *disaster.options(), "-e")
+    present, earlier = admin_key.write_passphrase(env, tmp_path / "passphrase"), disaster.earlier.with_name("passphrase")
+    assert newest in env.run_playbook(*drill, f"sso_backup_passphrase_file={present}").text
+    assert "it has another passphrase" in env.run_failing_playbook(*drill, f"sso_backup_passphrase_file={earlier}").text
 
 
-def test_file_is_recovered_to_one_host_with_sqlite(env: Environment, disaster: Disaster, write_inventory: Callable[..., Path]) -> None:
-    variables = {"sso_environment": "single", "sso_control_dir": f"{env.state}/single"}
-    with env.using(inventories=[write_inventory("single", variables, sso_servers=["single"])]):
-        env.run_playbook("recover", *disaster.options(disaster.safe / disaster.snapshot))
-        assert env.run_playbook("site", *disaster.options()).changes == []
-    assert env.api("single", "GET", f"{VALUES}/first?reveal=true")["properties"]["password"] == disaster.saved["first"]
+def test_snapshot_under_an_earlier_key_gives_its_values_a_new_ca_and_a_current_backup(
+    env: Environment, disaster: Disaster, write_inventory: Callable[..., Path], tmp_path: Path
+) -> None:
+    """Whoever has the earlier key also has the CA in that snapshot. The file is recovered to one host with SQLite."""
+    folder = tmp_path / "home/.config/holdfast" / env.name
+    folder.mkdir(parents=True)
+    shutil.copy(disaster.safe / "admin.key", folder)
+    with env.using(inventories=[write_inventory("single", {"sso_environment": env.name}, sso_servers=["single"])]), env.at_home(tmp_path / "home"):
+        run = env.run_playbook("recover", *disaster.options(disaster.earlier))
+        assert env.run_playbook("site").changes == []
+    assert f"{folder}/admin.key opens no state that came with the data" in run.text
+    assert env.api("single", "GET", f"{VALUES}/first?reveal=true")["properties"]["password"] == OLD_PASSWORD
+    assert env.ssh("single", "cat /etc/ssod/tls/ca.pem") not in disaster.client_files
+    assert opens_backup(admin_key.write_passphrase(env, tmp_path / "passphrase"), newest_backup(folder))
