@@ -47,8 +47,10 @@ def test_emptied_database_gets_another_copy_if_one_is_bad_and_no_server_restarts
         assert ("run restore_database.yml" in refusal.text, refusal.changed) == (True, 0)
     (wrong := env.state / "wrong-passphrase").touch(mode=0o600)
     wrong.write_text("of another environment")
-    assert f"{wrong} does not open it" in env.run_failing_playbook("restore_database", "-e", f"sso_backup_passphrase_file={wrong}").text
-    run = env.run_playbook("restore_database")
+    with_wrong_file = ("restore_database", "-e", f"sso_backup_passphrase_file={wrong}")
+    refusal = env.run_failing_playbook(*with_wrong_file, "-e", f"sso_admin_key_file={env.state}/missing.key")
+    assert (f"this control node lacks its admin key: {env.state}/missing.key" in refusal.text, refusal.changed) == (True, 0)
+    run = env.run_playbook(*with_wrong_file)  # the admin key has the right passphrase
     assert f"restored the snapshot server standby/{name}" in run.text
     assert f"WARNING: server first/{name} is refused: it was altered" in run.text
     assert passwords(env) == {"by the standby"}

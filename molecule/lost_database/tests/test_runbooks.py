@@ -38,8 +38,9 @@ class Loss(NamedTuple):
 
 
 def list_files(env: Environment) -> list[str]:
+    """admin.json is left out, because a run updates this copy as soon as it has read the servers."""
     on_hosts = [line for host in ("standby", "plain", "second") for line in env.ssh(host, LIST_FILES).splitlines()]
-    return on_hosts + sorted(f"{path} {path.stat().st_mtime}" for path in (env.state / "control").rglob("*") if path.is_file() and path.name != ".lock")
+    return on_hosts + sorted(f"{path} {path.stat().st_mtime}" for path in (env.state / "control").rglob("*") if path.is_file() and path.name != "admin.json")
 
 
 @pytest.fixture(scope="module")
@@ -118,7 +119,10 @@ def test_site_has_nothing_left_to_do(env: Environment, loss: Loss) -> None:
 
 
 def test_killed_restore_is_completed_by_the_next_run(env: Environment, loss: Loss, write_inventory: Callable[..., Path], report: Report) -> None:
-    """Only the plain server survives. The snapshot is older than the last rotation, so the new master needs two backups."""
+    """Only the plain server survives. The snapshot is older than the last rotation, so the new master needs two backups.
+
+    The control node has no backup, so the newer one comes from the plain server.
+    """
     name = wait_until_saved(env, "standby")["server standby"]["snapshot"]
     (env.state / name).write_bytes(env.ssh_bytes("standby", f"cat /var/lib/ssod/snapshots/{name}"))
     with env.using(inventories=loss.inventories):
@@ -129,7 +133,7 @@ def test_killed_restore_is_completed_by_the_next_run(env: Environment, loss: Los
     inventory = write_inventory("third", {}, sso_database=["third"], sso_master=["third"], sso_servers=["plain"])
     report.figures["killed_at"] = points = []
     with env.using(inventories=[*loss.inventories[:-1], inventory]):
-        for point in kill_until_it_finishes(env, "restore_database", "-e", f"sso_snapshot={env.state / name}"):
+        for point in kill_until_it_finishes(env, "restore_database", "-e", f"sso_snapshot={env.state / name} sso_backup_dir={env.state}/other-backups"):
             points.append(point)
             env.wait_for_modules(["third", "plain"])
         assert env.run_playbook("site").changes == []
