@@ -15,7 +15,7 @@
         name: holdfast
         state: absent
 
-    - name: Remove the CA and the backup
+    - name: Remove the admin key and the backup
       ansible.builtin.file:
         path: "{{ sso_control_dir }}"
         state: absent

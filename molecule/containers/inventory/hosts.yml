@@ -9,7 +9,7 @@ all:
     ansible_become: false
     ansible_python_interpreter: /usr/bin/python3
     sso_environment: containers
-    sso_control_dir: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}/control"  # the CA, the backup and its passphrase
+    sso_control_dir: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}/control"  # the admin key and the backup
   children:
     sso_servers:
       children:

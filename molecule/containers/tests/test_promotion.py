@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -31,10 +32,13 @@ def test_new_password_can_be_stored(host: Host) -> None:
     assert read_password(host, "after") == "stored under the new master"
 
 
-def test_backup_of_the_control_node_opens_the_data(host: Host) -> None:
-    folder = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"], "control/backup")
-    (backup,) = folder.glob("*.age")
-    for file in (backup, folder / "passphrase"):
+def test_backup_of_the_control_node_opens_the_data(host: Host, tmp_path: Path) -> None:
+    folder = Path(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"], "control")
+    (backup,) = folder.glob("backup/*.age")
+    (quoted,) = re.findall(r"^passphrase (.+)$", (folder / "admin.key").read_text(encoding="utf-8"), re.MULTILINE)
+    (passphrase := tmp_path / "passphrase").touch(mode=0o600)
+    passphrase.write_text(json.loads(quoted), encoding="utf-8")
+    for file in (backup, passphrase):
         subprocess.run(["podman", "cp", file, f"{STANDBY}:/root/"], check=True)
     verified = host.run("ssoctl backup verify %s --passphrase-file /root/passphrase", f"/root/{backup.name}")
     assert verified.succeeded, verified.stdout + verified.stderr
