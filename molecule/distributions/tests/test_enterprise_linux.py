@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 import pytest
+from support.admin_key import write_passphrase
 from support.environment import Environment
 from support.hosts import PROJECT
 from support.report import Report
@@ -92,14 +93,12 @@ def test_a_dump_from_el_9_is_proved_there_and_recovered_to_el_10(env: Environmen
     env.api("m1", "PUT", "/v1/applications/payroll", {"enabled": True, "users": ["group:sso-admins"], "fields": [{"name": "password", "masked": True}]})
     env.api("m1", "PUT", "/v1/applications/payroll/config/in", {"properties": {"password": "from EL 9"}})
     env.run_playbook("backup_environment")
-    backups, directory = env.state / "control/backup", env.state / "elsewhere"
-    files = max(backups.glob("environment/*/manifest.json")).parent
+    files = max(env.state.glob("control/backup/environment/*/manifest.json")).parent
     variables = {name: value for name, value in env.variables["r1"].items() if name.startswith("ansible_")} | {
-        "sso_pki_dir": f"{directory}/pki",
-        "sso_backup_dir": f"{directory}/backup",
+        "sso_control_dir": f"{env.state}/elsewhere",
         "sso_recover_dump": f"{files}/database.dump",
         "sso_recover_secret": f"{files}/secret.age",
-        "sso_backup_passphrase_file": f"{backups}/passphrase",
+        "sso_backup_passphrase_file": str(write_passphrase(env, env.state / "passphrase")),
     }
     inventory = env.state / "elsewhere.json"
     inventory.write_text(json.dumps({group: {"hosts": {"r1": variables}} for group in ("sso_database", "sso_servers")}))
