@@ -15,11 +15,17 @@ Options:
 
 from __future__ import annotations
 
+import contextlib
 import secrets
 import shlex
 
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.directory import DIRECTORY, STATE
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import open_state
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.folder_action import FolderAction
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admin_key import read_key
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups import fits_shares, list_escrows
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import read_openers
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.passphrase_check import extract_check
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.restore import backup_errors, snapshot_key_source
@@ -64,14 +70,20 @@ class ActionModule(FolderAction):
         finally:
             self.run_script(shlex.join(["rm", "-f", path, *openers]))
 
+    def _find_recipients(self) -> list[str]:
+        """The recipient of shares is only in the state, and in their description on the control node that has made them."""
+        if not (shares := as_dict(self.variable("sso_backup_shares"))):
+            return as_list(self.variable("sso_backup_recipients"))
+        escrows = list_escrows(self.places.backup_dir)
+        with contextlib.suppress(ControlNodeFileError):  # a promotion needs no admin key
+            if (key := read_key(self.files, self.places.key_file)) and (state := open_state(self.run_script(f"cat {DIRECTORY}/{STATE} || true"), key)):
+                escrows.append(state.escrow)
+        return [each["recipient"] for each in escrows if fits_shares(each, shares)][-1:]
+
     def _make_snapshot_key(self, backup: Result, opener: str) -> bool:
         """Returns whether it has changed the key. Without one, only snapshots fail. The report of the promotion says so."""
         source = snapshot_key_source(
-            backup=backup,
-            recipients=as_list(self.variable("sso_backup_recipients")),
-            shares=as_dict(self.variable("sso_backup_shares")),
-            directory=self.places.backup_dir,
-            recorded=self.call("master_secret_info").get("secret", {}).get("backup"),
+            backup=backup, recipients=self._find_recipients(), recorded=self.call("master_secret_info").get("secret", {}).get("backup")
         )
         if not source:
             return False

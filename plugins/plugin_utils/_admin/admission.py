@@ -113,6 +113,7 @@ class Admission:
         found += old_folder.read_records(request.places) if session.is_from_old_folder else []
         session.records = records.collect_records([*found, *session.records.items()], state.known)
         session.records |= records.sign_missing_crls(state, session.records, utc_now())
+        session.backup = next((each.format() for each in reversed(session.list_backups())), "")
         if request.makes_backup and (session.sealed or session.is_from_old_folder):
             has_passphrase = session.has_passphrase
             may_change = session.playbook in ("backup_secret", "control_node")

@@ -11,6 +11,7 @@ An action runs in a worker that ends with its task. So the worker forks a proces
 
 import contextlib
 import datetime
+import multiprocessing
 import os
 import pathlib
 import shlex
@@ -75,7 +76,8 @@ def make_script(act: t.Literal["take", "renew", "release"], holder: str) -> str:
 
 def keep_in_background(run_script: t.Callable[[str], str], holder: str) -> None:
     """Fork the process that renews the lease. Call this in a worker of Ansible."""
-    run = os.getppid()
+    # If the run was killed a moment ago, os.getppid() names a process that never ends.
+    run = getattr(multiprocessing.parent_process(), "pid", None) or os.getppid()
     if os.fork():
         return
     try:

@@ -108,10 +108,14 @@ class Session:
         """Whether there is one, or the first admin key will have one."""
         return bool(self.passphrase) or (self.drafts_passphrase and not (self.sealed or self.obstacles))
 
-    def find_backup(self, sha256: str) -> BackupRecord | None:
-        """Return the backup with this checksum, if a run has verified it with the present key and recipients."""
+    def list_backups(self) -> list[BackupRecord]:
+        """Return the backups that a run has verified with the present key and recipients, the newest last."""
         key, recipients, candidates = self.key, self.state.recipients, filter(None, map(parse_backup_record, self.backups))
-        return next((each for each in candidates if key and each.sha256 == sha256 and each.tag == each.make_tag(key, recipients)), None)
+        verified = [each for each in candidates if key and each.tag == each.make_tag(key, recipients)]
+        return sorted(verified, key=lambda each: json.loads(each.about).get("made_at", ""))
+
+    def find_backup(self, sha256: str) -> BackupRecord | None:
+        return next((each for each in self.list_backups() if each.sha256 == sha256), None)
 
     def use_backup(self, record: BackupRecord, *, may_write: bool) -> str:
         """Make this the backup that the servers get, and return its path on the control node. A job may have no folder to write to."""
@@ -186,7 +190,7 @@ class Session:
         sync_path(os.path.dirname(path))
         self.has_next_key = False
         text = f"THE ADMIN KEY WAS {'REPLACED' if is_replaced else 'MADE'}: {self.key_file}. Put it into your password manager, and give it to your colleagues"
-        if self.is_from_old_folder:
+        if not is_replaced and (self.is_from_old_folder or os.path.exists(f"{self.places.pki_dir}/ca.key")):
             text += ". The servers now have what was in the folder. So remove its pki and backup/passphrase* (docs/operations/upgrade.md)"
         return text
 
@@ -202,12 +206,14 @@ class Session:
         return [*silent, "the environment's state was not stored on the servers, and is not in use. Correct the cause, and run this again"]
 
     def write_copies(self) -> None:
-        """Write the certificates of the CAs and the encrypted state to the control node. No run needs them, so a read-only folder is no error."""
+        """Copy the backup, the encrypted state and the certificates of the CAs to the control node. A read-only folder is no error."""
         if self.required or not self.sealed:
             return
         places, state = self.places, self.state
         with contextlib.suppress(ControlNodeFileError, OSError):
             self._write_if_different(f"{places.backup_dir}/{directory.EXPORT}", self.export())
+            if record := parse_backup_record(self.backup):
+                record.write_to(self.files, places.backup_dir)
             if state.authorities:
                 self._write_if_different(f"{places.pki_dir}/former.pem", "".join(state.former).encode())
                 self._write_if_different(f"{places.pki_dir}/ca.pem", state.authorities[0].pem.encode())

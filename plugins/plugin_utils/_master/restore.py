@@ -14,7 +14,7 @@ import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import read_description
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.new_environment import RESTORE
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups import fits_shares, list_backups, list_escrows
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backups import list_backups
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.openers import describe_openers
 
 Fields = t.Mapping[str, t.Any]
@@ -55,8 +55,8 @@ def candidate_errors(*, host: str, key_id: str, backup: Fields, directory: str) 
     if not backup["exists"]:
         errors.append(
             _missing_named_file(backup)
-            or f"{host} stores no copy of the master secret {key_id}, and there is no backup of it there or in {directory}: bring one, or name it with"
-            " -e sso_restore_file=FILE (docs/runbooks/sealed-copy-missing.md)"
+            or f"{host} stores no copy of the master secret {key_id}, and there is no backup of it there or in {directory}: run control_node.yml, which gets"
+            " it from another server, or name it with -e sso_restore_file=FILE (docs/runbooks/sealed-copy-missing.md)"
         )
     if not backup["exists"] and not os.path.isdir(directory):
         errors.append(f"{directory} does not exist: check sso_environment and sso_control_dir, and that the inventory has its group_vars")
@@ -92,14 +92,13 @@ def describe_missing(*, key_ids: t.Sequence[str], backup: Fields, result: Fields
     return f"NOT {missing}: {reason}"
 
 
-def snapshot_key_source(*, backup: Fields, recipients: t.Sequence[str], shares: Fields, directory: str, recorded: Fields | None = None) -> dict[str, t.Any]:
+def snapshot_key_source(*, backup: Fields, recipients: t.Sequence[str], recorded: Fields | None = None) -> dict[str, t.Any]:
     """The `recipients` of a new key for snapshots, and the `sha256` of the restored backup. Empty if the key's protection is not known, or
     may be a retired one. `recorded` is the backup that the database names.
 
     The recipients never come from the description of the backup, because nothing authenticates it.
     """
-    escrows = [each for each in list_escrows(directory) if fits_shares(each, shares)]
-    wanted = [each["recipient"] for each in escrows[-1:]] if shares else sorted(set(recipients))
+    wanted = sorted(set(recipients))
     sha256 = hashlib.sha256(pathlib.Path(backup["file"]).read_bytes()).hexdigest()
     # The inventory may be old, and the user may have named an older backup.
     is_present = (recorded or {}).get("sha256") == sha256 and wanted == read_description(backup["file"]).get("recipients", [])
