@@ -15,7 +15,7 @@ from __future__ import annotations
 import dataclasses
 import datetime
 
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, first_dns_name
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import authorities, records
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.ownership import certificate_fingerprint
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import Session, edit_session, refuse
@@ -93,7 +93,7 @@ class ActionModule(DecidingAction, PkiAction):
             database_trusts=self.is_true("sso_ca_database_trusts"),
             programs_trust=self.is_true("sso_ca_programs_trust"),
             pki_dir=session.places.pki_dir,
-            programs=records.list_programs(session.records),
+            programs=sorted(set(map(first_dns_name, records.list_valid_programs(state, session.records, authorities.utc_now())))),
         )
         return [*ca_step_errors(step), *inventory_group_errors(step.groups, self.variables.get("ansible_inventory_sources") or ())]
 

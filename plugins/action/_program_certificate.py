@@ -21,7 +21,7 @@ from ansible.errors import AnsibleError
 from ansible_collections.holdfast.sso.plugins.filter.host_port import host_port
 from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodError
 from ansible_collections.holdfast.sso.plugins.module_utils._host.ports import split_address
-from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, first_dns_name, is_issued_by
+from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, certificate_key_hash, first_dns_name
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import records
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.authorities import utc_now
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import Session, edit_session, read_session, refuse
@@ -162,13 +162,8 @@ class ActionModule(DecidingAction, PkiAction):
 
 def _list_other_valid(session: Session, new: t.Any) -> list[t.Any]:
     """Return the valid certificates with the same name and another key."""
-    trusted = [each.certificate for each in session.state.trusted]
-    return [
-        each
-        for each in records.list_certificates(session.records, records.PROGRAM)
-        if first_dns_name(each) == first_dns_name(new) and certificate_key_hash(each) != certificate_key_hash(new)
-        if certificate_expiry(each) > utc_now() and any(is_issued_by(each, authority) for authority in trusted)
-    ]
+    valid = records.list_valid_programs(session.state, session.records, utc_now())
+    return [each for each in valid if first_dns_name(each) == first_dns_name(new) and certificate_key_hash(each) != certificate_key_hash(new)]
 
 
 def _read_addresses(config: str) -> list[Address]:

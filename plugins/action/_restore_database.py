@@ -25,7 +25,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.backup_record 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.recovery_action import RecoveryAction, refuse, require
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import make_directories
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import find_runner
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import dump_directory_errors, find_runner
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.servers import STANDBY_TOPOLOGY
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.snapshot_places import parse_places
 from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery import files, restore_plan, restore_snapshot, scratch
@@ -71,7 +71,8 @@ class ActionModule(RecoveryAction):
                 newer_rows=self.variable("sso_newer_rows"),
             )
         )
-        refuse(plan["errors"], NOTHING_CHANGED)
+        lost = dump_directory_errors(self.path("sso_environment_backup_dir")) if self.is_true("sso_replace_database") else []
+        refuse([*plan["errors"], *lost], NOTHING_CHANGED)
         if not self.is_check_mode:
             files.remove_unpacked(self.unpacked_dir)
         return plan | restore_plan.choose_plays(plan, topology=self.variable("sso_topology"), check_mode=self.is_check_mode)

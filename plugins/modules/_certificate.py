@@ -249,7 +249,7 @@ def install_files(host: Host) -> Fields:
             return {"lacks_key": True}
         key = key if params["new_key_file"] else b"another key"
     elif not host.module.check_mode and (key is None or (params["refused_keys"] and is_refused(load_key(key), params["refused_keys"]))):
-        next_step = "get the newest folder with the key of the CA, or replace the CA (docs/operations/control-node.md)"
+        next_step = "replace the CA, whose key is lost (docs/operations/control-node.md#if-the-key-is-lost)"
         raise SsodError("key-unusable", f"{host.key_file} is missing or refused, and this control node cannot certify a new key", next_step)
     host.update_timer()
     host.write({**({} if key is None else {host.key_file: key}), **{f"{params['directory']}/{name}": content for name, content in files.items()}})

@@ -161,6 +161,7 @@ class Admission:
             if chosen := choose_state(self.copies, candidate):
                 refuse(conflict_errors(copies, candidate, chosen))
                 self._use_state(chosen, candidate, is_next=candidate is not key)
+                self._refuse_later_history()
                 return []
         if copies:
             self._begin_without_key(key, copies)
@@ -183,6 +184,17 @@ class Admission:
         session.required = [] if is_finished else list(session.stored)
         if not is_finished and self.certified and session.playbook not in INCIDENT_PLAYBOOKS:
             refuse(session.missing_server_errors(), f"an earlier run has not finished a change of the environment's state: {NOTHING_CHANGED}")
+
+    def _refuse_later_history(self) -> None:
+        """Otherwise, this run would bring back a passphrase, a recipient or a CA that somebody has retired with release 0.5.0."""
+        state = self.session.state
+        if len(self._find_history()["periods"]) > state.periods or old_folder.read_ca_change_time(self.certified) > state.ca_changed_at:
+            raise Refused(
+                [
+                    "release 0.5.0 has changed the CA, or what opens the backups, after the servers had taken over its folder",
+                    f"next: get the folder of that change. Delete {directory.DIRECTORY}/state on every server, move admin.key away, and run site.yml",
+                ]
+            )
 
     def _begin_without_key(self, key: AdminKey | None, copies: t.Mapping[str, str]) -> None:
         request, path = self.request, self.request.places.key_file
@@ -217,7 +229,8 @@ class Admission:
                 [
                     f"no server that answers has the state of {places.key_file}",
                     *(f"{name}: {reason}" for name, reason in session.silent.items()),
-                    f"if the key belongs to another environment, {environment_id.OWN_FOLDER}. If all servers are lost, run recover.yml",
+                    f"if the key belongs to another environment, {environment_id.OWN_FOLDER}",
+                    f"if all servers are lost, run recover.yml. If the database has survived, put the newest snapshot's admin.json at {path}",
                 ]
             )
         if (history := self._find_history())["periods"]:
@@ -285,6 +298,7 @@ class Admission:
 
     def _draft(self, state: State, obstacles: list[str], *, keeps_protection: bool = False) -> None:
         state = state if keeps_protection else protect_as_wanted(state, self.request.wanted, self.request.places)
+        state = dataclasses.replace(state, periods=len(self._find_history()["periods"]), ca_changed_at=old_folder.read_ca_change_time(self.certified))
         self.session.draft, self.session.obstacles = dataclasses.asdict(state), obstacles
         self.session.drafts_passphrase = not state.recipients and (keeps_protection or self.request.wanted.has_passphrase)
 

@@ -116,6 +116,10 @@ def ca_errors(files: ControlNodeFiles, places: Places, state: State, hosts: t.Ma
     return [f"{', '.join(newer)}: a CA or a step of its replacement is in use there, and {places.pki_dir} lacks it"] if newer else []
 
 
+def read_ca_change_time(hosts: t.Mapping[str, t.Mapping[str, str]]) -> str:
+    return max((_read_change_time(text) for found in hosts.values() for path, text in found.items() if path.endswith(CA_HISTORY)), default="")
+
+
 def passphrase_errors(files: ControlNodeFiles, places: Places, history: Document) -> list[str]:
     """Return why the folder's passphrase is not that of the newest backup."""
     if not history["periods"] or (newest := history["periods"][-1])["recipients"]:

@@ -60,6 +60,12 @@ def list_programs(records: Records) -> list[str]:
     return sorted(set(map(first_dns_name, list_certificates(records, PROGRAM))))
 
 
+def list_valid_programs(state: State, records: Records, now: datetime.datetime) -> list[x509.Certificate]:
+    """Return the programs' certificates that have not expired, and whose CA is still trusted."""
+    trusted = [each.certificate for each in state.trusted]
+    return [each for each in list_certificates(records, PROGRAM) if each.not_valid_after_utc > now and any(is_issued_by(each, one) for one in trusted)]
+
+
 def list_revocations(records: Records) -> dict[int, ca.Revocation]:
     """Every CA lists what any CA has revoked, so that it issues no certificate for these keys either."""
     return {entry.serial_number: ca.Revocation(entry.serial_number, entry.revocation_date_utc) for crl in _list_crls(records) for entry in crl}

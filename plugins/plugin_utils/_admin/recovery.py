@@ -7,6 +7,7 @@
 """Gives a recovered environment its state: the newest one that the admin key opens, or else a new one with a new CA."""
 
 import dataclasses
+import secrets
 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import directory, old_folder, records
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.admission import protect_as_wanted, takeover_errors
@@ -28,9 +29,19 @@ def recover_state(session: Session, wanted: Wanted, export_file: str, recorded_n
     copies = {path: each.get(directory.STATE, "") for path, each in exports.items()}
     session.number = max(session.number, highest_number(copies.values()))
     if (key := read_key(files, places.key_file)) is None:
-        return _begin_without_key(session, wanted, has_later_state=any(copies.values()))
+        is_copy = recorded_name not in ("", places.environment)
+        if is_copy:
+            session.draft_id = secrets.token_hex(16)  # so it gets a passphrase of its own
+        return _begin_without_key(session, wanted, may_use_folder=not is_copy and not any(copies.values()))
     if (header := parse_header(copies.get(export_file, ""))) and header.environment != key.environment:
         raise Refused([f"{places.key_file} is the admin key of another environment: {OWN_FOLDER} ({GUIDE})"])
+    if header and header.key_id != key.id and header.number > key.since:
+        raise Refused(
+            [
+                f"{places.key_file} is an old admin key: somebody had replaced it before this data was saved",
+                "next: get the present one. If nobody has it, move this one away, and the environment gets a new key and a new CA",
+            ]
+        )
     if recorded_name not in ("", places.environment):
         raise Refused(
             [
@@ -45,11 +56,11 @@ def recover_state(session: Session, wanted: Wanted, export_file: str, recorded_n
     return [] if found else [f"{places.key_file} opens no state that came with the data. So a CA of the environment will be a new one"]
 
 
-def _begin_without_key(session: Session, wanted: Wanted, *, has_later_state: bool) -> list[str]:
+def _begin_without_key(session: Session, wanted: Wanted, *, may_use_folder: bool) -> list[str]:
     """The folder of release 0.5.0 counts only if the servers had not taken it over. They may have replaced its CA since."""
     files, places = session.files, session.places
     state = State()
-    if not has_later_state and old_folder.has_ca(files, places):
+    if may_use_folder and old_folder.has_ca(files, places):
         state, session.is_from_old_folder = old_folder.read_authorities(files, places), True
         session.records = records.collect_records(old_folder.read_records(places), state.known)
         session.obstacles = takeover_errors(session)

@@ -137,13 +137,14 @@ class Session:
     def change(self, state: State, new_key: AdminKey | None = None, *, needs_every_server: bool = True) -> None:
         """Make this the newest state. Nobody may use it until `required` is empty. Raises Refused."""
         refuse(self.missing_server_errors() if needs_every_server else [])
+        # With the time, a recovered environment is ahead of its lost servers, even if its snapshot was not.
+        self.number = max(self.number + 1, int(time.time()))
         if new_key:
+            new_key = dataclasses.replace(new_key, since=self.number)
             self.files.write_secret(name_next_key(self.places.key_file), format_key(new_key), self.find_encrypted_file())
             self.key, self.has_next_key = new_key, True
         if self.key is None:
             raise Refused(self.obstacles)
-        # With the time, a recovered environment is ahead of its lost servers, even if its snapshot was not.
-        self.number = max(self.number + 1, int(time.time()))
         self.sealed, self.required = seal_state(state, self.key, self.number), list(self.stored)
 
     def find_encrypted_file(self) -> str:

@@ -52,6 +52,9 @@ class State:
     escrow: t.Mapping[str, t.Any] = dataclasses.field(default_factory=dict)
     # The recipients and the holders of shares that the backups had before.
     retired: t.Sequence[str] = ()
+    # What the histories of release 0.5.0 had at the takeover: the number of periods, and the time of the CA's last change.
+    periods: int = 0
+    ca_changed_at: str = ""
 
     @classmethod
     def from_document(cls, document: t.Mapping[str, t.Any]) -> t.Self:

@@ -20,7 +20,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import 
 _FIRST_LINE = "holdfast admin key 1"
 # A password manager may change the blanks and the line ends between these words.
 _WORD = re.compile(r'"(?:[^"\\]|\\.)*"|\S+')
-_CONTENT = re.compile(rf'{_FIRST_LINE} environment (\w+) key (\w+)(?: passphrase ("(?:[^"\\]|\\.)*"))?((?: earlier ".*")?) checksum (\w+)')
+_CONTENT = re.compile(rf'{_FIRST_LINE} environment (\w+) key (\w+)(?: since (\d+))?(?: passphrase ("(?:[^"\\]|\\.)*"))?((?: earlier ".*")?) checksum (\w+)')
 
 
 @dataclasses.dataclass(frozen=True)
@@ -31,6 +31,8 @@ class AdminKey:
     key: bytes = dataclasses.field(default_factory=lambda: secrets.token_bytes(32), repr=False)
     passphrase: str = dataclasses.field(default="", repr=False)
     earlier: tuple[str, ...] = dataclasses.field(default=(), repr=False)
+    # The number of its first state. So a state with another key and a higher number shows that this key is old.
+    since: int = 0
 
     @property
     def id(self) -> str:
@@ -47,6 +49,8 @@ class AdminKey:
 
 def format_key(key: AdminKey) -> bytes:
     lines = [_FIRST_LINE, f"environment {key.environment}", f"key {key.key.hex()}"]
+    if key.since:
+        lines.append(f"since {key.since}")
     if key.passphrase:
         lines.append(f"passphrase {json.dumps(key.passphrase, ensure_ascii=False)}")
     lines += [f"earlier {json.dumps(each, ensure_ascii=False)}" for each in key.earlier]
@@ -59,10 +63,15 @@ def parse_key(content: bytes) -> AdminKey | None:
         text = " ".join(_WORD.findall(decode_file(content)))
     except NotText:
         return None
-    if not (match := _CONTENT.fullmatch(text)) or match[5] != _checksum(text.rpartition(" checksum ")[0]):
+    if not (match := _CONTENT.fullmatch(text)) or match[6] != _checksum(text.rpartition(" checksum ")[0]):
         return None
-    earlier = tuple(map(json.loads, _WORD.findall(match[4])[1::2]))
-    return AdminKey(match[1], bytes.fromhex(match[2]), json.loads(match[3] or '""'), earlier)
+    earlier = tuple(map(json.loads, _WORD.findall(match[5])[1::2]))
+    return AdminKey(match[1], bytes.fromhex(match[2]), json.loads(match[4] or '""'), earlier, int(match[3] or 0))
+
+
+def is_key_file(content: bytes) -> bool:
+    """Whether this is an admin key, even a damaged one. It must never be sent to a host in place of a passphrase."""
+    return re.search(rb"holdfast\s+admin\s+key|\bkey\s+[0-9a-f]{64}\b", content.replace(b"\0", b"")) is not None
 
 
 def read_key(files: ControlNodeFiles, path: str) -> AdminKey | None:

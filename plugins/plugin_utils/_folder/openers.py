@@ -9,8 +9,8 @@
 import glob
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admin_key import name_next_key, read_key
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admin_key import is_key_file, name_next_key, read_key
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.passphrase_check import list_passphrases, passes_check
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.places import Places
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.locations import full_path
@@ -48,11 +48,14 @@ def _describe(kind: str, files: ControlNodeFiles, paths: list[str], advice: str)
 
 def read_openers(files: ControlNodeFiles, openers: Openers, check: str) -> list[bytes]:
     """Return the content of each file that the host needs. Of several passphrases, it gets only the one that passes the `check`."""
+    found = {path: files.read(path) for path in openers["files"]}
+    keys = [path for path, content in found.items() if path in openers["keys"] or is_key_file(content)]
     if openers["kind"] != "passphrase":
-        return list(map(files.read, openers["files"]))
-    keys = filter(None, (read_key(files, path) for path in openers["keys"]))
-    contents = [f"{passphrase}\n".encode() for key in keys for passphrase in key.passphrases]
-    contents = list(dict.fromkeys([*contents, *(files.read(path) for path in openers["files"] if path not in openers["keys"])]))
+        if keys:
+            raise ControlNodeFileError(f"{keys[0]} is an admin key, and no {openers['kind']}: name it in sso_admin_key_file")
+        return list(found.values())
+    contents = [f"{each}\n".encode() for key in filter(None, (read_key(files, path) for path in keys)) for each in key.passphrases]
+    contents = list(dict.fromkeys([*contents, *(content for path, content in found.items() if path not in keys)]))
     if len(contents) > 1:
         contents = [next((each for each in contents if any(passes_check(one, check) for one in list_passphrases(each))), contents[0])]
     return contents or [b""]

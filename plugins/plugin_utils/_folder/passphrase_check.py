@@ -20,6 +20,7 @@ import string
 
 from ansible_collections.holdfast.sso.plugins.module_utils._api.masking import hide_in_output
 from ansible_collections.holdfast.sso.plugins.module_utils._api.text import NotText, decode_file, has_invisible_character, legacy_passphrases, single_line
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admin_key import is_key_file
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
 lazy from cryptography.exceptions import InvalidTag
 lazy from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
@@ -67,8 +68,10 @@ def generate_passphrase() -> str:
 
 def read_new_passphrase(files: ControlNodeFiles, path: str) -> str:
     """A new passphrase must be what people see, because they will type it after a disaster. Raises ControlNodeFileError."""
+    if is_key_file(content := files.read(path)):
+        raise ControlNodeFileError(f"{path} is an admin key: name a file that has only a passphrase")
     try:
-        passphrase = single_line(decode_file(files.read(path))).strip()
+        passphrase = single_line(decode_file(content)).strip()
     except NotText as error:
         raise ControlNodeFileError(f"{path} has no usable passphrase: {error}") from None
     hide_in_output([passphrase])

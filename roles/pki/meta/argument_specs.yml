@@ -8,7 +8,7 @@ argument_specs:
     author: Holdfast maintainers
     options: &options
       sso_environment:
-        description: Name of this environment. It separates the CAs and backups of several environments on one control node.
+        description: Name of this environment. It separates the admin keys of several environments on one control node.
         type: str
         default: default
       sso_control_dir:

@@ -20,8 +20,7 @@ argument_specs:
         choices: [sqlite, postgresql, external]
       sso_control_dir:
         description:
-          - Directory on the control node with the environment's files, such as its CA and its backups (docs/operations/control-node.md).
-          - To share the files with other people, set it to C({{ inventory_dir }}/.holdfast).
+          - Directory on the control node for the admin key, and for what the playbooks write (docs/operations/control-node.md).
           - By default C(~/.config/holdfast/ENVIRONMENT), where ENVIRONMENT is O(sso_environment).
         type: path
       sso_admin_key_file:
