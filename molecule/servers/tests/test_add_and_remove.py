@@ -1,14 +1,14 @@
-"""A server is added, and removed while it can be reached."""
+"""A server is added, and removed while it can be reached. Each test has a new administrator, whose home has only admin.key."""
 
 from __future__ import annotations
 
 import shlex
-import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from support.administrators import copy_folder
+from support import admin_key
+from support.administrators import Administrator
 from support.environment import Environment
 from support.report import Report
 
@@ -19,6 +19,12 @@ STOLEN_CERTIFICATE_DIR, STOLEN_CLIENT_DIR = "/srv/stolen", "/srv/stolen-client"
 @pytest.fixture(scope="module", autouse=True)
 def _with_s2(env: Environment) -> Iterator[None]:
     with env.using(inventories=[*env.inventories, Path(__file__).parents[1] / "inventory" / "with_s2.yml"]):
+        yield
+
+
+@pytest.fixture(autouse=True)
+def _new_administrator(env: Environment) -> Iterator[None]:
+    with Administrator(env, admin_key.key_file(env)).working():
         yield
 
 
@@ -35,6 +41,7 @@ def test_clone_of_the_master_is_added_with_a_key_of_its_own(env: Environment, re
     report.seconds("add", env.run_playbook("add_server", "-e", "sso_new_server=s2").seconds)
     assert env.server("s2")["can_encrypt"]
     assert env.server("s2")["certificate"]["key"] != env.server("m1")["certificate"]["key"]
+    assert admin_key.read_state(env, "s2") == admin_key.read_state(env, "m1")
 
 
 def test_new_server_checks_rights_and_no_server_has_rejected_a_row(env: Environment) -> None:
@@ -88,16 +95,9 @@ def test_postgresql_refuses_the_certificate_of_the_removed_server(env: Environme
     assert "revoked" in done.stderr
 
 
-def test_folder_without_the_revocation_is_refused_but_may_remove_a_server(env: Environment, tmp_path: Path) -> None:
-    old, revoked = copy_folder(env, tmp_path / "old"), env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial | sort")
-    (tmp_path / "old/pki/ca.crl").unlink()
-    assert "has entries that ca.crl in this folder lacks" in env.run_failing_playbook("renew_certificates", "--limit", "m1", *old).text
-    restore = env.run_failing_playbook("restore_database", "--check", "-e", "sso_replace_database=true", *old)
-    assert "s2 was removed from the environment, and this inventory would give it the master secret again" in restore.text
-    removal = env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no", *old)
-    assert f"{tmp_path}/old/pki/ca.crl" in removal.text.partition("This run has changed these files")[2]
-    assert env.ssh("m1", "openssl crl -noout -text -in /etc/postgresql/tls/revoked.crl | grep Serial | sort") == revoked
-    shutil.copy(tmp_path / "old/pki/ca.crl", env.state / "control/pki")
+def test_restore_does_not_set_up_a_removed_server_that_is_still_in_the_inventory(env: Environment) -> None:
+    refusal = env.run_failing_playbook("restore_database", "--check", "-e", "sso_replace_database=true")
+    assert "s2 was removed from the environment, and this inventory would give it the master secret again" in refusal.text
 
 
 def test_site_does_not_set_up_a_removed_server_that_is_still_in_the_inventory(env: Environment) -> None:
@@ -106,7 +106,9 @@ def test_site_does_not_set_up_a_removed_server_that_is_still_in_the_inventory(en
 
 
 def test_removing_it_again_changes_nothing(env: Environment) -> None:
+    revoked = env.ssh("m1", "cat /etc/postgresql/tls/revoked.crl")
     assert env.run_playbook("remove_server", "-e", "sso_removed_server=s2", "-e", "sso_rotate=no").changed == 0
+    assert env.ssh("m1", "cat /etc/postgresql/tls/revoked.crl") == revoked
 
 
 def test_removal_goes_on_if_ssh_to_the_only_database_host_fails(env: Environment, tmp_path: Path) -> None:

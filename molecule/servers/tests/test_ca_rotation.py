@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import shutil
+import re
 import socket
 import ssl
 from typing import Any
 
 import pytest
-from support.administrators import folder_options
+from support import admin_key
+from support.administrators import Administrator
 from support.environment import Environment
 from support.report import Report
 from support.waiting import wait_for
@@ -20,15 +21,14 @@ def certificates(env: Environment) -> dict[str, Any]:
     return {host: env.server(host)["certificate"] for host in env.servers}
 
 
-def kill_rotation_at_step(step: str, env: Environment) -> None:
+def kill_rotation_at_step(step: str, env: Environment, *options: str) -> None:
     """Start the rotation, and kill the playbook after it has stored the step, while it changes the first hosts."""
-    stored = env.state / "control" / "pki" / "rollover"
-    with env.start_playbook("rotate_ca", "-e", "sso_ca_rotate=now") as playbook:
+    with env.start_playbook("rotate_ca", "-e", "sso_ca_rotate=now", *options) as playbook:
 
         def has_reached_step() -> bool:
             playbook.require_running()
-            applying = playbook.output.rpartition("PLAY [Apply the step to the SSO database]")[2]
-            return stored.exists() and stored.read_text(encoding="utf-8").strip() == step and "TASK" in applying
+            is_stored, play = admin_key.read_state(env)["step"] == step, playbook.output.rpartition("PLAY [")[2]
+            return is_stored and play.startswith("Apply the step") and "TASK" in play
 
         wait_for(has_reached_step, f"the rotation is in the step {step}")
 
@@ -43,21 +43,19 @@ def test_rotation_is_refused_while_a_server_is_down(env: Environment, unrestarte
     assert refusal.changed == 0
 
 
-def test_rotation_stops_before_it_locks_out_a_program(env: Environment) -> None:
-    control = env.state / "control"
-    folder = control / "programs/job.example.com"
+def test_rotation_stops_before_it_locks_out_the_program_of_a_colleague(env: Environment) -> None:
+    colleague = Administrator(env, admin_key.key_file(env))
+    folder = colleague.folder / "programs/job.example.com"
+    colleague.run_playbook("issue_certificate", "-e", "sso_program=job.example.com")
     try:
-        env.run_playbook("issue_certificate", "-e", "sso_program=job.example.com", *folder_options(control))
         refusal = env.run_failing_playbook("rotate_ca", "-e", "sso_ca_rotate=now")
-        assert "unless they trust the new CA: job.example.com" in refusal.text
+        assert re.search(r"unless they trust the new CA: (\S+, )*job\.example\.com", refusal.text), refusal.output
         context = ssl.create_default_context(cafile=folder / "ca.pem")
         context.load_cert_chain(folder / "client.pem", folder / "client.key")
         for host in env.servers:
             with socket.create_connection((env.address(host), 7443), timeout=30) as connection:
                 context.wrap_socket(connection, server_hostname=host).close()
     finally:
-        for directory in (folder, control / "pki/issued/programs"):
-            shutil.rmtree(directory, ignore_errors=True)
         env.run_playbook("undo_rotate_ca")
 
 
@@ -70,7 +68,7 @@ def test_interrupted_rotation_can_be_undone(env: Environment) -> None:
 
 def test_interrupted_rotation_continues_until_both_cas_are_trusted(env: Environment, report: Report) -> None:
     before = certificates(env)
-    kill_rotation_at_step("issue", env)
+    kill_rotation_at_step("issue", env, "-e", "sso_ca_programs_trust=true")
     report.seconds("both_cas", env.run_playbook("rotate_ca").seconds)
     for host, certificate in certificates(env).items():
         assert len(certificate["authorities"]) == 2

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import secrets
-import shutil
 from pathlib import Path
 
 import pytest
+from support import admin_key
+from support.administrators import Administrator
 from support.environment import Environment
 
 pytestmark = pytest.mark.usefixtures("unrestarted_servers")
@@ -16,26 +17,24 @@ def serials(env: Environment) -> set[str]:
     return {env.server(host)["certificate"]["serial"] for host in env.servers}
 
 
-def test_control_node_without_the_environments_files_is_refused(env: Environment, tmp_path: Path) -> None:
-    before, nowhere = serials(env), tmp_path / "nowhere"
-    refusal = env.run_failing_playbook("renew_certificates", "-e", f"sso_pki_dir={nowhere}")
-    assert f"{nowhere}/ca.key" in refusal.text
+def test_control_node_without_the_admin_key_is_refused(env: Environment) -> None:
+    before, stranger = serials(env), Administrator(env)
+    refusal = stranger.run_failing_playbook("renew_certificates")
+    assert f"this control node lacks its admin key: {stranger.key_file}" in refusal.text
     assert refusal.changed == 0
     assert serials(env) == before
-    assert not nowhere.exists()
+    assert not stranger.folder.exists()
 
 
-def test_second_control_node_renews_with_files_from_ansible_vault(env: Environment, tmp_path: Path) -> None:
-    folder, password = tmp_path / "shared", tmp_path / "vault-password"
-    shutil.copytree(env.state / "control", folder)
+def test_second_control_node_renews_with_a_key_from_ansible_vault(env: Environment, tmp_path: Path) -> None:
+    colleague, password = Administrator(env, admin_key.key_file(env)), tmp_path / "vault-password"
     password.write_text(secrets.token_hex(16), encoding="utf-8")
     vault = ["--vault-password-file", str(password)]
-    encrypt = ["ansible-vault", "encrypt", *vault, str(folder / "pki" / "ca.key"), str(folder / "backup" / "passphrase")]
+    encrypt = ["ansible-vault", "encrypt", *vault, str(colleague.key_file)]
     with (tmp_path / "output").open("w", encoding="utf-8") as out, env.start_tool(*encrypt, out=out) as process:
         assert process.wait() == 0
     before = serials(env)
-    folders = ["-e", f"sso_pki_dir={folder}/pki", "-e", f"sso_backup_dir={folder}/backup"]
-    env.run_playbook("renew_certificates", "-e", "sso_certificate_days=397", *folders, *vault)
+    colleague.run_playbook("renew_certificates", "-e", "sso_certificate_days=397", *vault)
     assert serials(env) & before == set()
     env.wait_until_healthy()
 

@@ -1,4 +1,4 @@
-"""An administrator leaves, and keeps the folder, the vault password, a certificate, and the key of a server."""
+"""An administrator leaves, and keeps the admin key, the keys of the CAs, the vault password, a certificate, and the key of a server."""
 
 from __future__ import annotations
 
@@ -11,7 +11,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from support.administrators import copy_folder, folder_options, newest_backup, opens_backup, opens_new_snapshot, run_on_control_node
+from cryptography.exceptions import InvalidTag
+from support import admin_key
+from support.administrators import copy_folder, folder_options, newest_backup, opens_backup, opens_new_snapshot, run_on_control_node, write_passphrases
 from support.environment import Environment
 from support.probes import SLOW_PERIOD, running_probes
 from support.report import Report
@@ -21,6 +23,7 @@ from support.snapshots import FIELDS
 pytestmark = pytest.mark.order(-1)  # the tests of upgrades leave a schema of which this release makes no snapshot
 PROGRAMS = ("leaver.example.com", "billing.example.com")
 VALUE = "/v1/applications/leaving/config/database"
+READ_STATE = f"cat {admin_key.DIRECTORY}/state"
 
 
 def shell(env: Environment, line: str) -> None:
@@ -30,11 +33,11 @@ def shell(env: Environment, line: str) -> None:
 
 @pytest.fixture
 def vault_password(env: Environment, tmp_path: Path) -> Iterator[Path]:
-    """During the test, ansible-vault encrypts the folder with the password in this file."""
+    """During the test, ansible-vault encrypts the admin key with the password in this file."""
     path, previous = tmp_path / "vault-password", env.environ
     path.write_text("the password that the leaver knows", encoding="utf-8")
     env.environ = previous | {"ANSIBLE_VAULT_PASSWORD_FILE": str(path)}
-    shell(env, f"cd {env.state}/control; ansible-vault encrypt pki/*.key backup/passphrase*")
+    shell(env, f"ansible-vault encrypt {admin_key.key_file(env)}")
     yield path
     shell(env, f"grep -rlZ '^$ANSIBLE_VAULT;' {env.state}/control | xargs -0 ansible-vault decrypt")
     env.environ = previous
@@ -64,11 +67,13 @@ def test_nothing_that_the_leaver_has_kept_works_after_the_runbook(env: Environme
     users = ["user:root", *(f"certificate:{name}" for name in PROGRAMS)]
     env.api("m1", "PUT", VALUE.partition("/config")[0], {"enabled": True, "users": users, "fields": FIELDS})
     env.api("m1", "PUT", VALUE, {"properties": {"password": "before"}})
-    env.run_playbook("rotate_ca", "-e", "sso_ca_rotate=now")  # so they also have the next CA
+    env.run_playbook("rotate_ca", "-e", "sso_ca_rotate=now", "-e", "sso_ca_programs_trust=true")  # so they also have the next CA
     for program in PROGRAMS:
         env.run_playbook("issue_certificate", "-e", f"sso_program={program}", *folder_options(folder))
     copy_folder(env, kept)
     shell(env, f"grep -rlZ '^$ANSIBLE_VAULT;' {kept} | xargs -0 ansible-vault decrypt")
+    kept_cas = admin_key.open_state(env.ssh_bytes("m1", READ_STATE), kept / "admin.key")["authorities"]
+    assert [each["pem"] in env.ssh("m1", "cat /etc/ssod/tls/ca.pem") for each in kept_cas] == [True, True]
     for name in ("server.pem", "server.key"):
         (kept / name).write_bytes(env.ssh_bytes("m2", f"cat /etc/ssod/tls/{name}"))
     assert [read_as(env, kept, program) for program in PROGRAMS] == [{"before"}] * 2
@@ -94,20 +99,23 @@ def test_nothing_that_the_leaver_has_kept_works_after_the_runbook(env: Environme
     env.api("m1", "PUT", VALUE, {"properties": {"password": "after"}})
 
     copy_folder(env, plain)
-    secrets = f"{plain}/backup/passphrase {plain}/pki/ca.key {plain}/programs/*/client.key"
+    secrets = f"{plain}/admin.key {plain}/programs/*/client.key"
     with_old_password = f"unset ANSIBLE_VAULT_PASSWORD_FILE; ansible-vault view --vault-password-file {old_password}"
     shell(env, f"for file in {secrets}; do if ({with_old_password} $file >/dev/null); then exit 1; fi; done; ansible-vault decrypt {secrets}")
     assert read_as(env, plain, PROGRAMS[1]) == {"after"}
     assert env.server("m1")["key_id"] != old_key_id
-    for passphrase, opens in ((plain / "backup/passphrase", True), (kept / "backup/passphrase", False)):
+    for copy, opens in ((plain, True), (kept, False)):
+        passphrase = write_passphrases(copy / "admin.key", tmp_path)[0]
         assert (opens_backup(passphrase, newest_backup(folder)), opens_new_snapshot(env, passphrase)) == (opens, opens)
-    env.run_playbook("issue_certificate", "-e", "sso_program=forged.example.com", *folder_options(kept))  # they still have that CA
-    shell(env, f"ansible-vault decrypt {kept}/programs/forged.example.com/client.key")
-    assert [read_as(env, kept, program) for program in (*PROGRAMS, "forged.example.com")] == [{"no connection"}] * 3
+    assert "is an old admin key" in env.run_failing_playbook("issue_certificate", "-e", "sso_program=forged.example.com", *folder_options(kept)).text
+    for host in env.servers:
+        with pytest.raises(InvalidTag):
+            admin_key.open_state(env.ssh_bytes(host, READ_STATE), kept / "admin.key")
+        trusted = env.ssh(host, "cat /etc/ssod/tls/ca.pem /etc/postgresql/tls/ca.pem", check=False)
+        assert [each["pem"] in trusted for each in kept_cas] == [False, False]
+    assert [read_as(env, kept, program) for program in PROGRAMS] == [{"no connection"}] * 2
     assert get(env, "/v1/peer/keyring", kept / "server.pem", kept / "server.key") == {"no connection"}
     # Every server shows its new certificate to anybody, but the kept key does not fit it.
     (kept / "new.pem").write_bytes(env.ssh_bytes("m2", "cat /etc/ssod/tls/server.pem"))
     with pytest.raises(ssl.SSLError, match="KEY_VALUES_MISMATCH"):
         get(env, "/v1/peer/keyring", kept / "new.pem", kept / "server.key")
-    for programs in (folder / "programs", folder / "pki/issued/programs"):  # they would stop the next replacement of the CA
-        shutil.rmtree(programs)
