@@ -7,13 +7,14 @@ The next run must complete these changes, although it did not make them.
 from __future__ import annotations
 
 import json
-import subprocess
-from collections.abc import Iterator
+import re
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
 from typing import Any
 
 import pytest
 from support.environment import Environment
-from support.hosts import ON_HOST, TESTHOSTS
+from support.hosts import ON_HOST
 from support.interrupts import kill_until_it_finishes
 from support.report import Report
 from support.scenario import Scenario
@@ -23,23 +24,17 @@ HOST = "all1"
 
 
 @pytest.fixture(scope="module")
-def interrupted_env(env: Environment, scenario: Scenario) -> Iterator[Environment]:
-    """A second environment with an empty host."""
-    name = f"{env.name}-killed"
-    subprocess.run([TESTHOSTS, "down", name], check=True)
-    try:
-        subprocess.run([TESTHOSTS, "up", name, "--spec", "/dev/stdin"], input=json.dumps({"hosts": scenario.platforms}), text=True, check=True)
-        second = Environment(name, *scenario.inventories)
-        second.install_tools()
+def interrupted_env(scenario: Scenario, empty_environment: Callable[..., AbstractContextManager[Environment]]) -> Iterator[Environment]:
+    with empty_environment("killed", scenario.platforms) as second:
         yield second
-    finally:
-        subprocess.run([TESTHOSTS, "down", name], check=True)
 
 
 def effective_config(env: Environment) -> Any:
     """What runs on the host, without the names and addresses that differ between two environments."""
     text = env.ssh(HOST, "python3 -", stdin=(ON_HOST / "effective_config.py").read_bytes())
-    return json.loads(text.replace(env.address(HOST), "ADDRESS").replace(env.name, "ENVIRONMENT"))
+    config = json.loads(text.replace(env.address(HOST), "ADDRESS").replace(env.name, "ENVIRONMENT"))
+    # The name of a record has the hash of its content.
+    return config | {"files": {re.sub(r"^(/etc/ssod/admin/\w+)-[0-9a-f]+", r"\1-HASH", line) for line in config["files"]}}
 
 
 def test_site_finishes_after_it_was_killed_at_every_point(interrupted_env: Environment, report: Report) -> None:
