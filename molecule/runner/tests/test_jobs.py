@@ -1,17 +1,17 @@
-"""The life of an environment in jobs of ansible-runner. Only the volume lasts from one job to the next."""
+"""The life of an environment in jobs of ansible-runner. They have no volume, and get the encrypted admin key with the project."""
 
 from __future__ import annotations
 
 import base64
 import json
 import shlex
-import shutil
 import sys
 from pathlib import Path
 
 import pyrage
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
+from support import admin_key
 from support.environment import Environment
 from support.jobs import Jobs
 from support.leaks import encodings
@@ -30,40 +30,34 @@ def test_a_job_cannot_write_to_its_project_and_gets_no_package(jobs: Jobs) -> No
     assert "Read-only file system" in printed and "No matching distribution" in printed
 
 
-@pytest.mark.parametrize(
-    ("options", "reason"),
-    [
-        ({"control_dir": ""}, "/home/.config/holdfast/production/pki is in"),
-        ({"has_volume": False}, "/volume/production/pki is on no mounted volume"),
-        ({"control_dir": ".holdfast"}, "/project/.holdfast/pki is in"),
-        ({"has_vault": False}, "has no vault password"),
-    ],
-    ids=["home", "not mounted", "project", "no vault password"],
-)
-def test_first_site_is_refused_without_a_lasting_encrypted_place(env: Environment, jobs: Jobs, options: dict[str, str | bool], reason: str) -> None:
-    run = jobs.run("site", succeeds=False, **options)
-    assert "refused" in run.text and reason in run.text
-    assert (run.changed, list(jobs.volume.iterdir())) == (0, [])
+def test_first_site_is_refused_in_a_job(env: Environment, jobs: Jobs) -> None:
+    run = jobs.run("site", succeeds=False)
+    assert ("this job of ansible-runner would write the admin key of a new environment" in run.text, run.changed) == (True, 0)
     assert [env.ssh(host, "ls -d /opt/ssod /etc/ssod /etc/postgresql/tls 2>/dev/null", check=False) for host in env.servers] == ["", ""]
 
 
-def test_site_sets_up_the_environment(env: Environment, jobs: Jobs, report: Report) -> None:
-    run = jobs.run("site")
+def test_first_site_on_a_workstation_puts_only_the_encrypted_key_into_the_project(env: Environment, jobs: Jobs, report: Report) -> None:
+    run = jobs.run_on_workstation("site")
     report.seconds("site", run.seconds)
-    assert "not locked out" not in run.text
+    assert f"THE ADMIN KEY WAS MADE: {jobs.key_file}" in run.text
+    assert list(jobs.key_file.parent.iterdir()) == [jobs.key_file]
+    assert jobs.key_file.read_text().startswith("$ANSIBLE_VAULT;")
     env.wait_until_healthy()
 
 
-def test_job_without_the_volume_makes_no_second_ca(jobs: Jobs) -> None:
-    run = jobs.run("site", succeeds=False, has_volume=False)
-    assert "a host belongs to an environment whose files this control node does not have" in run.text
-    assert ("mount the volume with the files" in run.text, run.changed) == (True, 0)
+def test_job_without_the_key_makes_no_second_ca(jobs: Jobs) -> None:
+    run = jobs.run("site", "-e", f"sso_admin_key_file={jobs.project}/missing.key", succeeds=False)
+    assert ("these servers belong to an environment, and this control node lacks its admin key" in run.text, run.changed) == (True, 0)
 
 
-def test_site_works_with_a_copy_of_the_folder_in_the_project(jobs: Jobs) -> None:
-    shutil.copytree(jobs.control_dir, jobs.project / ".holdfast")
-    run = jobs.run("site", control_dir=".holdfast", has_volume=False)
-    assert ("not locked out" in run.text, run.changed) == (True, 0)
+def test_job_without_the_vault_password_is_refused(jobs: Jobs) -> None:
+    assert "this run has no vault password" in jobs.run("site", "--check", succeeds=False, has_vault=False).text
+
+
+@pytest.mark.parametrize(("playbook", "lost"), [("change_passphrase", "a new admin key"), ("backup_environment", "the dump to")])
+def test_job_refuses_to_write_what_it_would_lose(jobs: Jobs, playbook: str, lost: str) -> None:
+    run = jobs.run(playbook, succeeds=False)
+    assert (f"this job of ansible-runner would write {lost}" in run.text, run.changed) == (True, 0)
 
 
 def test_lock_refuses_a_rotation_but_no_promotion(env: Environment, jobs: Jobs, report: Report) -> None:
@@ -88,12 +82,20 @@ def test_rotation_works_after_the_job_with_the_lock_was_killed(env: Environment,
     report.seconds("rotate_secret", jobs.run("rotate_secret").seconds)
     env.wait_until_healthy()
     assert env.server("m1")["key_id"] != key
-    assert list(jobs.control_dir.glob(f"backup/*-{env.server('m1')['key_id'][:8]}-*.age"))
+    for host in env.servers:
+        assert f"-{env.server('m1')['key_id'][:8]}-" in json.loads(env.ssh(host, f"cat {admin_key.DIRECTORY}/backup"))["name"]
 
 
-def test_copy_in_the_project_gets_no_backup_of_the_new_secret(jobs: Jobs) -> None:
-    run = jobs.run("backup_secret", succeeds=False, control_dir=".holdfast", has_volume=False)
-    assert ("the backup of the master secret would not outlast this job" in run.text, run.changed) == (True, 0)
+def test_job_removes_a_dead_client_that_another_job_has_set_up(env: Environment, jobs: Jobs) -> None:
+    jobs.write("with_c1.yml", {"sso_clients": {"hosts": {"c1": {}}}})
+    with_client = f"--inventory={jobs.project}/with_c1.yml"
+    jobs.run("site", with_client, "--limit", "c1")
+    env.power("off", "c1")
+    try:
+        assert "c1 does not answer" in jobs.run("remove_client", with_client, "-e", "sso_removed_client=c1").text
+    finally:
+        env.power("on", "c1")
+    assert "has been revoked" in env.host("c1").run("ssoctl config get billing db").stderr
 
 
 def test_server_with_another_python_is_added_with_the_archive_that_the_refusal_asks_for(env: Environment, jobs: Jobs, report: Report) -> None:
@@ -106,25 +108,34 @@ def test_server_with_another_python_is_added_with_the_archive_that_the_refusal_a
     env.wait_until_healthy(["m1", "m2", "s1"])
 
 
-def test_drill_opens_a_dump_with_the_files_on_the_volume(jobs: Jobs, report: Report) -> None:
-    jobs.run("backup_environment")
-    report.seconds("drill", jobs.run("drill").seconds)
-    (result,) = jobs.control_dir.glob("backup/environment/drills/*.json")
+def test_drill_opens_a_snapshot(jobs: Jobs, report: Report) -> None:
+    run = jobs.run("drill")
+    report.seconds("drill", run.seconds)
+    assert "GREEN" in run.text
+
+
+def test_drill_opens_a_dump_that_a_job_has_written_to_a_volume(jobs: Jobs) -> None:
+    on_volume = ("-e", f"sso_backup_dir={jobs.volume}/backup")
+    jobs.run("backup_environment", *on_volume, has_volume=True)
+    jobs.run("drill", *on_volume, "-e", "sso_snapshot=none", has_volume=True)
+    (result,) = jobs.volume.glob("backup/environment/drills/*.json")
     assert json.loads(result.read_text())["ok"]
 
 
-def test_no_secret_is_in_what_the_jobs_left_or_in_plain_text_on_the_volume(jobs: Jobs) -> None:
-    vault = VaultLib([("default", VaultSecret(jobs.vault_password.encode()))])
-    passphrase, ca_key = (vault.decrypt((jobs.control_dir / name).read_bytes()).strip() for name in ("backup/passphrase", "pki/ca.key"))
-    backups = [json.loads(pyrage.passphrase.decrypt(path.read_bytes(), passphrase.decode())) for path in jobs.control_dir.glob("backup/*.age")]
-    master_secrets = {base64.b64decode(key["secret"]) for backup in backups for key in backup["keys"]}
+def test_no_secret_is_in_what_the_jobs_left(env: Environment, jobs: Jobs, tmp_path: Path) -> None:
+    vault, key = VaultLib([("default", VaultSecret(jobs.vault_password.encode()))]), tmp_path / "admin.key"
+    key.write_bytes(vault.decrypt(jobs.key_file.read_bytes()))
+    (passphrase,) = admin_key.read_passphrases(key)
+    (authority,) = admin_key.open_state(env.ssh_bytes("m1", f"cat {admin_key.DIRECTORY}/state"), key)["authorities"]
+    backups = [json.loads(pyrage.passphrase.decrypt(path.read_bytes(), passphrase)) for path in jobs.volume.glob("backup/*.age")]
+    master_secrets = {base64.b64decode(each["secret"]) for backup in backups for each in backup["keys"]}
     assert len(master_secrets) == 2
-    secrets = [passphrase, jobs.vault_password.encode(), ca_key.splitlines()[2], *master_secrets]
+    secrets = [admin_key.read_key(key), passphrase.encode(), jobs.vault_password.encode(), authority["key"].splitlines()[2].encode(), *master_secrets]
 
     def files_with(texts: list[bytes]) -> list[Path]:
         # Only the test has written to env. The cache has only the wheels.
         paths = [path for top in (jobs.private, jobs.volume) for path in top.rglob("*") if path.is_file() and not {"env", ".cache"} & set(path.parts)]
         return [path for path in paths for content in [path.read_bytes()] if any(text in content for text in texts)]
 
-    assert any("job_events" in path.parts for path in files_with([b"A PASSPHRASE FOR BACKUPS WAS MADE"]))
+    assert any("job_events" in path.parts for path in files_with([b"the admin key of a new environment"]))
     assert files_with([b"PRIVATE KEY-----", *(form for secret in secrets for form in encodings(secret))]) == []

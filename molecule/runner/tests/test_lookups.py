@@ -41,7 +41,7 @@ class Laptop:
 
     def __init__(self, env: Environment, jobs: Jobs) -> None:
         self._jobs = jobs
-        self.inventory = jobs.project / "inventory"
+        self.inventory, self.control_dir = jobs.project / "inventory", jobs.project.with_name("laptop")
         self.vault = VaultLib([("default", VaultSecret(jobs.vault_password.encode()))])
         self._password = env.state / "vault-password"
         self._password.write_text(jobs.vault_password)
@@ -51,7 +51,7 @@ class Laptop:
             shutil.copy(each, self.inventory / f"{number}.yml")
         local = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": sys.executable}
         jobs.write("inventory/web.yml", {"web": {"hosts": dict.fromkeys(WEB), "vars": local}})
-        jobs.write("inventory/group_vars/sso_servers/control.yml", {"sso_control_dir": str(jobs.control_dir)})
+        jobs.write("inventory/group_vars/sso_servers/control.yml", {"sso_control_dir": str(self.control_dir)})
         lines = "".join(f"vault_billing_{name}: {'!unsafe ' * ('{{' in str(value))}{json.dumps(value)}\n" for name, value in SECRETS.items())
         (self.inventory / "group_vars/web/vault.yml").write_bytes(self.vault.encrypt(lines))
         (self.inventory / "host_vars").mkdir()
@@ -179,16 +179,16 @@ def test_twenty_forks_generate_one_value(env: Environment, jobs: Jobs, laptop: L
 
 def test_job_reads_while_the_first_server_has_no_power(env: Environment, jobs: Jobs, laptop: Laptop, report: Report) -> None:
     """The job has only the credential, with its encrypted key. Five hosts run five tasks, each with a lookup."""
-    folder = jobs.control_dir / "programs/ansible.example.com"
+    folder = laptop.control_dir / "programs/ansible.example.com"
     inputs = {name: (folder / file).read_text() for name, file in (("certificate", "client.pem"), ("key", "client.key"), ("ca", "ca.pem"))}
     assert inputs["key"].startswith("$ANSIBLE_VAULT;")
     arguments = ["-vvv", "--diff", *jobs.inject_credential(PROJECT / "samples/awx-credential-type.yml", inputs)]
     jobs.inventories = [laptop.inventory]
     first = re.findall(r"first:(\w+)", laptop.run("ansible -i inventory web0 -m debug -a 'msg=first:{{groups.sso_servers[0]}}'"))[0]
-    before = jobs.run("read", *arguments, has_volume=False)
+    before = jobs.run("read", *arguments)
     env.power("off", first)
     try:
-        during = jobs.run("read", *arguments, has_volume=False)
+        during = jobs.run("read", *arguments)
     finally:
         env.boot(first)
     report.seconds("lookups_with_all_servers", before.seconds)

@@ -21,17 +21,17 @@ from .hosts import PROJECT, HostError
 from .releases import PARTS
 
 log = logging.getLogger(__name__)
-PLAYBOOKS = ("site", "status", "promote_master", "rotate_secret", "add_server", "backup_secret", "backup_environment", "drill")
+PLAYBOOKS = ("site", "status", "promote_master", "rotate_secret", "add_server", "remove_client", "change_passphrase", "backup_environment", "drill")
 
 
 class Jobs:
-    """A project with a copy of the collection, a volume that all jobs share, and a private directory for each job."""
+    """A project with a copy of the collection and the admin key, and a private directory for each job. A job gets the volume only on request."""
 
     def __init__(self, environment: Environment, directory: Path) -> None:
         self._environment = environment
         self.project, self.volume, self.private = directory / "project", directory / "volume", directory / "jobs"
         self.collection = self.project / "collections/ansible_collections/holdfast/sso"
-        self.control_dir, self.archive = self.volume / "production", self.project / "ssod-wheels.tar"
+        self.key_file, self.archive = self.project / ".holdfast/admin.key", self.project / "ssod-wheels.tar"
         self.vault_password = secrets.token_hex(16)
         self.inventories = [self.project / "groups.yml", environment.state / "inventory.yml", self.project / "variables.yml"]
         for each in (self.collection, self.volume, self.private):
@@ -41,7 +41,7 @@ class Jobs:
         shutil.copy(PROJECT / "inventories/standby/groups.yml", self.project)
         shutil.copy(PROJECT / "ansible.cfg", self.project)
         variables = {"sso_environment": "production", "sso_promotion": "manual", "sso_snapshot_interval": 1, "sso_wheelhouse_archive": self.archive.name}
-        self.write("variables.yml", {"all": {"vars": variables}})
+        self.write("variables.yml", {"all": {"vars": variables | {"sso_admin_key_file": str(self.key_file)}}})
         for name in PLAYBOOKS:
             self.write(f"{name}.yml", [{"import_playbook": f"holdfast.sso.{name}"}])
 
@@ -53,6 +53,19 @@ class Jobs:
         """This runs outside of the jobs, where there is a package index."""
         subprocess.run([sys.executable, "roles/server/files/wheelhouse", *options], cwd=self.collection, check=True)
         (self.collection / self.archive.name).rename(self.archive)
+
+    def run_on_workstation(self, playbook: str) -> Run:
+        """Run a playbook outside of the sandbox, in an administrator's clone of the project. It has no package index either."""
+        env, home = self._environment, self.project.with_name("workstation")
+        home.mkdir(exist_ok=True)
+        (home / "vault-password").write_text(self.vault_password, encoding="utf-8")
+        previous = env.environ
+        env.environ = previous | {"HOME": str(home), "HOLDFAST_RUNNER": "false", "PIP_NO_INDEX": "1"}
+        try:
+            with env.using(inventories=self.inventories, collections=self.project / "collections"):
+                return env.run_playbook(playbook, f"--vault-password-file={home}/vault-password", "-e", f"sso_wheelhouse_archive={self.archive}")
+        finally:
+            env.environ = previous
 
     def inject_credential(self, credential_type: Path, inputs: dict[str, str]) -> list[str]:
         """Write the files of a custom credential as AWX does, and return the arguments that give a job its extra variables."""
@@ -86,13 +99,10 @@ class Jobs:
         (private / "env/cmdline").write_text(" ".join([*(f"--inventory={each}" for each in self.inventories), *arguments]), encoding="utf-8")
 
     @contextmanager
-    def start(
-        self, playbook: str, *arguments: str, control_dir: str | None = None, has_volume: bool = True, has_vault: bool = True
-    ) -> Iterator[RunningPlaybook]:
-        """Start a job. At the end of the context it is killed, together with its sandbox. With an empty `control_dir`, the default applies."""
+    def start(self, playbook: str, *arguments: str, has_volume: bool = False, has_vault: bool = True) -> Iterator[RunningPlaybook]:
+        """Start a job. At the end of the context it is killed, together with its sandbox."""
         private = self.private / str(len(list(self.private.iterdir())) + 1)
-        options = [] if control_dir == "" else ["-e", f"sso_control_dir={control_dir or self.control_dir}"]
-        self._prepare(private, [*options, *(["--ask-vault-pass"] if has_vault else []), *arguments], has_volume)
+        self._prepare(private, [*(["--ask-vault-pass"] if has_vault else []), *arguments], has_volume)
         log.info("job %s: %s %s", private.name, playbook, " ".join(arguments))
         command = ["ansible-runner", "run", private, "--project-dir", self.project, "--playbook", f"{playbook}.yml"]
         variables = {"PATH": f"{Path(sys.executable).parent}:/usr/bin", "LC_ALL": "C.UTF-8", "PYTHONUNBUFFERED": "1"}
@@ -104,7 +114,7 @@ class Jobs:
             process.kill()
             process.wait()
 
-    def run(self, playbook: str, *arguments: str, succeeds: bool = True, **options: str | bool) -> Run:
+    def run(self, playbook: str, *arguments: str, succeeds: bool = True, **options: bool) -> Run:
         """Run a job to its end, which must be the expected one."""
         started, began = time.time(), time.monotonic()
         with self.start(playbook, *arguments, **options) as job:
