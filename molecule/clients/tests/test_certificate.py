@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import shutil
-import ssl
-from pathlib import Path
-
 import pytest
+from support import admin_key
+from support.administrators import Administrator
 from support.billing import Billing
 from support.environment import Environment
 from support.waiting import wait_for
@@ -17,6 +15,13 @@ pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 def http_status(env: Environment, host: str, server: str, path: str, tls: str = "/etc/ssoctl/tls") -> str:
     files = f"--cacert {tls}/ca.pem --cert {tls}/server.pem --key {tls}/server.key"
     return env.ssh(host, f"curl --silent {files} --output /dev/null --write-out '%{{http_code}}' https://{env.address(server)}:7443/v1/{path}")
+
+
+def delete_records(env: Environment, client: str) -> None:
+    """Delete the servers' copies of a client's certificates, so that only the SSO database knows its key."""
+    is_of_client = f"openssl x509 -noout -subject -in $each | grep -q 'client {client}'"
+    for server in env.servers:
+        assert env.ssh(server, f"for each in {admin_key.DIRECTORY}/host-*.pem; do if {is_of_client}; then rm -v $each; fi; done")
 
 
 def test_certificate_gets_neither_another_application_nor_the_keyring(env: Environment, clients: Billing) -> None:
@@ -44,10 +49,8 @@ def test_new_ca_reaches_the_clients_and_one_that_was_off_catches_up(env: Environ
 
 
 def test_old_machine_of_a_rebuilt_client_gets_nothing(env: Environment, clients: Billing) -> None:
-    """The folder has no copy of the old certificate, and the first server does not answer."""
-    for copy in (env.state / "control/pki/issued").glob("*.pem"):
-        if b"client web1" in ssl.PEM_cert_to_DER_cert(copy.read_text()):
-            copy.unlink()
+    """No server has a copy of the old certificate, and the first server does not answer."""
+    delete_records(env, "web1")
     env.ssh("web1", "mv /etc/ssoctl/tls /etc/ssoctl/old")
     env.ssh("m1", "systemctl stop ssod")
     try:
@@ -76,11 +79,11 @@ def test_removed_client_gets_nothing_and_keeps_its_files(env: Environment, clien
     assert "has been revoked" in env.run_failing_playbook("site", "--limit", "web1").text
 
 
-def test_client_that_is_removed_while_it_is_off_gets_nothing_after_its_boot(env: Environment, clients: Billing, tmp_path: Path) -> None:
-    """The folder is old: it has no copy of any certificate."""
-    shutil.copytree(env.state / "control/pki", tmp_path / "pki", ignore=shutil.ignore_patterns("issued"))
+def test_client_that_is_removed_while_it_is_off_gets_nothing_after_its_boot(env: Environment, clients: Billing) -> None:
+    """The administrator has no admin key, and no server has a copy of the certificate."""
+    delete_records(env, "web2")
     env.power("off", "web2")
-    assert "web2 does not answer" in env.run_playbook("remove_client", "-e", "sso_removed_client=web2", "-e", f"sso_pki_dir={tmp_path}/pki").text
+    assert "web2 does not answer" in Administrator(env).run_playbook("remove_client", "-e", "sso_removed_client=web2").text
     old = clients.password
     clients.change_password()
     env.power("on", "web2")

@@ -33,7 +33,7 @@ def test_client_that_is_off_stops_no_playbook_and_gets_the_password_at_its_boot(
     env.power("off", "web2")
     clients.change_password()
     run = env.run_playbook("site")
-    assert "web2 - NO ANSWER" in run.text and "Copy from this control node" in run.text
+    assert "web2 - NO ANSWER" in run.text and "Keep in a safe place" in run.text
     assert run.changes == []
     env.power("on", "web2")
     clients.wait_until_used()

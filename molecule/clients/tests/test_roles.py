@@ -41,6 +41,7 @@ def project(env: Environment, clients: Billing, tmp_path_factory: pytest.TempPat
     write_play(root / "reports.yml", roles=["reports"])
     (servers := env.state / "shared.json").write_text(json.dumps({"sso_servers": {"hosts": dict.fromkeys(env.servers)}}))
     directories = {"sso_control_dir": "{{ inventory_dir }}/control", "sso_pki_dir": "{{ sso_control_dir }}/pki"}
+    directories["sso_admin_key_file"] = "{{ sso_control_dir }}/admin.key"
     (root / "directories.json").write_text(json.dumps(directories))
     with env.using(inventories=[root / "hosts.json", servers, *env.inventories]):
         yield root

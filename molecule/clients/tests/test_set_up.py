@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 
 import pytest
-from support import releases
+from support import admin_key, releases
 from support.billing import CLIENTS, Billing
 from support.environment import Environment
 from support.team import run_refused_site_with
@@ -24,7 +24,7 @@ def test_missing_right_is_refused_with_its_command_and_stops_no_other_host(env: 
     billing.allow("web1")
     run = env.run_failing_playbook("site", "--diff")
     grant = "ssoctl application users billing --add certificate:web2"
-    assert grant in run.text and "NEED ATTENTION: web2" in run.text and "Copy from this control node" in run.text
+    assert grant in run.text and "NEED ATTENTION: web2" in run.text and "Keep in a safe place" in run.text
     assert not env.host("web2").file("/etc/nginx/conf.d/billing.conf").exists
     assert billing.served_by_nginx("web1") == billing.password
     env.ssh("m1", grant)
@@ -105,8 +105,11 @@ def test_files_of_the_previous_release_are_taken_over_without_a_restart(env: Env
         return env.ssh("web2", f"stat --format '%i %y' {files}; pgrep nginx") + billing.invocation("web2")
 
     env.ssh("web2", "systemctl stop holdfast-deliver; rm -r /opt/ssod /var/lib/ssoctl")
+    (pki := tmp_path / "pki").mkdir()  # the previous release has the CA on the control node
+    for suffix, text in admin_key.read_state(env)["authorities"][0].items():
+        (pki / f"ca.{suffix}").write_text(text)
     with env.using(collections=releases.from_git(releases.PREVIOUS, tmp_path).collections):
-        env.run_playbook("site", "--limit", "web2")
+        env.run_playbook("site", "--limit", "web2", "-e", f"sso_pki_dir={pki}")
     billing.change_password()
     billing.wait_until_used()
     billing.wait_until_current()
