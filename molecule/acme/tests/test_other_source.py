@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 from support.certbot import renew
 from support.environment import Environment
@@ -29,10 +27,9 @@ def test_timer_is_removed_with_its_server_and_comes_back_with_it(env: Environmen
     assert all(units(env).values())
 
 
-def test_timers_are_removed_with_the_change_to_holdfasts_ca(env: Environment, tmp_path: Path) -> None:
+def test_timers_are_removed_with_the_change_to_holdfasts_ca(env: Environment) -> None:
     """These are the commands of docs/operations/certificates.md."""
-    (tmp_path / "ca.pem").write_text(env.ssh("m1", "cat /etc/ssod/tls/ca.pem"), encoding="utf-8")
-    options = ["-e", "sso_certificate_source=environment_ca", "-e", f"sso_pki_dir={tmp_path}", "-e", "sso_ca_key_is_lost=true"]
+    options = ["-e", "sso_certificate_source=environment_ca", "-e", "sso_ca_key_is_lost=true"]
     env.run_playbook("rotate_ca", *options, "-e", "sso_ca_rotate=now")
     env.run_playbook("rotate_ca", *options, "-e", "sso_ca_drop=true")
     assert units(env) == dict.fromkeys(env.variables, 0)
