@@ -158,6 +158,9 @@ class ActionModule(PkiAction):
             with take_turn("admission"):
                 if not ((session := read_session(self.files)).has_key and session.is_locked):
                     self.admit(may_begin=self.service.kind in ("ssod", "postgresql"))
+        if self.service.is_ssod and self.host == self.variable("sso_new_server"):  # add_server.yml does not run the role master
+            with edit_session(self.files) as session:
+                session.backup_keepers = [self.host]
         if not self.is_true("_sso_stores_later") and self.complete_state():
             self._result["changed"] = True
 

@@ -52,7 +52,7 @@ class ActionModule(RecoveryAction):
         backups = files.list_secret_backups(backup_dir)
         damaged = set(glob.glob(f"{glob.escape(backup_dir)}/*.age.about.json")) - {f"{each['path']}.about.json" for each in backups}
         refuse(f"{path} is damaged, so no playbook finds its backup: put back the right version, or run backup_secret.yml" for path in sorted(damaged))
-        secret = [{}, *backups][-1]
+        secret = [{}, *(files.list_secret_backups(pair) if pair else ()), *backups][-1]  # a job has only the dump's own backup
         # A snapshot is nearly always newer, so a drill of only the newer one would never test a dump.
         tests_dump = wanted in ("", "none") and bool(pair or not choice["source"])
         if tests_dump and not (pair and secret):

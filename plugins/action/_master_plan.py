@@ -83,6 +83,7 @@ class ActionModule(PkiAction):
         if run.purpose == "passphrase" or (protection.is_new and recorded):
             refuse([*unlisted_server_errors(run, state), *(session.missing_server_errors() if session.sealed else session.obstacles)], heading)
         refuse(job_errors("the shares") if protection.needs_shares else [], heading)
+        session.backup_keepers = [each["name"] for each in state["servers"] or ()]
         record = session.find_backup(recorded["sha256"]) if recorded and not protection.is_new else None
         plan = plan_master(run, state, protection, session.use_backup(record, may_write=not run.check_mode) if record else None)
         has_takers = self.name_takers(session)

@@ -9,6 +9,7 @@
 An action runs in a worker that ends with its task. So the worker forks a process that renews the lease, and releases it when the run ends.
 """
 
+import atexit
 import contextlib
 import datetime
 import multiprocessing
@@ -23,13 +24,16 @@ import typing as t
 from ansible import constants as C
 from ansible import context
 from ansible.errors import AnsibleError
+from ansible_collections.holdfast.sso.plugins.module_utils._api.polling import poll
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import find_runner
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.turns import run_path
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.inventory import Groups
 
 FILE = "/run/holdfast-lease"
 # By the server's uptime, so that no clock matters.
 SECONDS = 45
 RENEW_SECONDS = 5
+RELEASE_SECONDS = 3
 MAX_KEEPERS = 5
 # The number or name of the job in AWX, GitHub Actions, GitLab CI and Jenkins.
 JOB_VARIABLES = ("JOB_ID", "GITHUB_RUN_ID", "CI_JOB_ID", "BUILD_TAG")
@@ -74,8 +78,13 @@ def make_script(act: t.Literal["take", "renew", "release"], holder: str) -> str:
     )
 
 
-def keep_in_background(run_script: t.Callable[[str], str], holder: str) -> None:
-    """Fork the process that renews the lease. Call this in a worker of Ansible."""
+def keep_in_background(server: str, run_script: t.Callable[[str], str], holder: str) -> None:
+    """Fork the process that renews the lease on this server, unless the run has one. Call this in a worker of Ansible."""
+    run_path("leases").mkdir(exist_ok=True)
+    sign_of_life = run_path("leases") / server.encode().hex()[:200]
+    if sign_of_life.exists():
+        return
+    sign_of_life.touch()
     # If the run was killed a moment ago, os.getppid() names a process that never ends.
     run = getattr(multiprocessing.parent_process(), "pid", None) or os.getppid()
     if os.fork():
@@ -87,7 +96,19 @@ def keep_in_background(run_script: t.Callable[[str], str], holder: str) -> None:
         _drop_descriptors()
         _keep(run_script, holder, run)
     finally:
+        with contextlib.suppress(OSError):
+            sign_of_life.unlink()
         os._exit(0)
+
+
+@atexit.register
+def release_before_exit() -> None:
+    """A job's container kills all its processes when Ansible ends. So Ansible's main process, which loads every action, waits for the release."""
+    if multiprocessing.parent_process() is None and run_path("leases").is_dir():
+        run_path("ended").touch()
+        for _unused in poll(RELEASE_SECONDS, 0.01):
+            if not any(run_path("leases").iterdir()):
+                return
 
 
 def _drop_descriptors() -> None:
@@ -99,7 +120,7 @@ def _drop_descriptors() -> None:
 
 def _keep(run_script: t.Callable[[str], str], holder: str, run: int) -> None:
     renewed = time.monotonic()
-    while _is_running(run):
+    while _is_running(run) and not run_path("ended").exists():
         time.sleep(0.05)  # between two checks, because only a parent can wait for a process on every system
         if time.monotonic() - renewed >= RENEW_SECONDS:
             renewed = time.monotonic()

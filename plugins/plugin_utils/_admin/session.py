@@ -71,6 +71,8 @@ class Session:
     # The backup records that servers have, and the one that they should have.
     backups: list[str] = dataclasses.field(default_factory=list)
     backup: str = ""
+    # Only these get it. A removed server may still be in the inventory, and may have seen the passphrase.
+    backup_keepers: list[str] = dataclasses.field(default_factory=list)
     # The fingerprints of the CAs that this run may replace on hosts, beside those of the state.
     replaceable: list[str] = dataclasses.field(default_factory=list)
 
@@ -153,15 +155,15 @@ class Session:
         paths = [self.key_file, *([f"{places.pki_dir}/ca.key", places.passphrase_file] if self.is_from_old_folder else [])]
         return next((each for each in paths if self.files.exists(each) and self.files.is_encrypted(each)), self.key_file)
 
-    def list_files(self) -> dict[str, str]:
-        """Return what every server should have. A run without the lock only adds records."""
-        wanted = self.records | ({directory.BACKUP: self.backup} if self.backup else {})
+    def list_files(self, server: str) -> dict[str, str]:
+        """Return what a server should have. A run without the lock only adds records."""
+        wanted = self.records | ({directory.BACKUP: self.backup} if self.backup and server in self.backup_keepers else {})
         if self.sealed and self.is_locked:
             wanted |= {directory.STATE: self.sealed} | ({} if self.required else {name_mark(self.sealed): ""})
         return wanted
 
     def list_missing_files(self, server: str) -> dict[str, str]:
-        return {name: text for name, text in self.list_files().items() if self.stored[server].get(name) != describe_file(name, text)}
+        return {name: text for name, text in self.list_files(server).items() if self.stored[server].get(name) != describe_file(name, text)}
 
     def expected_header(self, server: str) -> str:
         return self.stored[server].get(directory.STATE, "").partition("\n")[0]

@@ -6,7 +6,6 @@
 
 """The base of the actions that read the environment's state from the servers, use it, or store it there."""
 
-import contextlib
 import dataclasses
 import json
 import os
@@ -196,9 +195,7 @@ class PkiAction(FolderAction):
             if other:
                 return other.partition(" ")[2].strip() or "an unknown run", ""
             output = self.read_first(script)
-        with contextlib.suppress(FileExistsError):
-            run_path(f"lease-{self.host.encode().hex()[:200]}").touch(exist_ok=False)
-            lease.keep_in_background(self._run_briefly, description)
+        lease.keep_in_background(self.host, self._run_briefly, description)
         return "", output
 
     def _run_briefly(self, script: str) -> str:
