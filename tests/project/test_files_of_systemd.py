@@ -48,7 +48,7 @@ def test_recovery_check_mode_and_drill_start_their_units_with_the_same_command()
 
 
 def test_unit_of_the_recovery_loads_credentials_only_from_run_and_starts_with_a_program_of_usr() -> None:
-    command = in_unit({"files": ["share", "other share"]}, [])
+    command = in_unit({"kind": "share", "files": ["share", "other share"]}, [])
     assert [word.rpartition(":")[2] for word in command if OPENS_A_FILE.search(word)] == ["/run/holdfast-proof/opener-0", "/run/holdfast-proof/opener-1"]
     assert command[-1] == "/usr/bin/env"
 

@@ -67,12 +67,10 @@ def test_secrets_are_hidden_in_later_tasks_and_other_values_are_not(rig: Rig, tm
         {"holdfast.sso.credential_mapping": {**payroll, "principal": "user:bob", "external_id": "B", "credentials": {"password": "secret-of-bob"}}},
         {"holdfast.sso._password_change": {**socket, "entry": "payroll/changed", "step": "read"}, "no_log": True},
         {"holdfast.sso.master_secret_backup": {**socket, "path": f"{tmp_path}/backup.age", "passphrase_file": f"{tmp_path}/on-host"}},
-        {"holdfast.sso._passphrase": {"path": "made", "encrypted_like": "ca.key"}},
-        {"debug": {"msg": [*(f"<{each}>" for each in secrets + public), "{{ lookup('file', 'made') }}"]}},
+        {"debug": {"msg": [f"<{each}>" for each in secrets + public]}},
     ]
     code, output = play(tmp_path, tasks, "-vvv", "--diff")
     assert code == 0, output
-    secrets.append((tmp_path / "made").read_text().strip())
     assert [each for each in secrets if each in output] == []
     assert [each for each in public if f"<{each}>" not in output] == []
     assert json.loads((tmp_path / "read").read_text())[0] == STORED

@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 import pytest
+from ansible_collections.holdfast.sso.tests.unit.support.local_hosts import make_host
 
 FIRST_TASK = {"ansible.builtin.include_role": {"name": "holdfast.sso.pki", "tasks_from": "control_node"}}
 
@@ -22,7 +23,7 @@ FIRST_TASK = {"ansible.builtin.include_role": {"name": "holdfast.sso.pki", "task
     [("{{ ansible_facts.interfaces | first }}.example.com:7443", True), ("192.0.2.1:7443", False)],
 )
 def test_a_later_play_knows_an_address_that_is_made_from_facts(tmp_path: pathlib.Path, address: str, reads_facts: bool) -> None:
-    host = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "sso_address": address}
+    host = make_host(tmp_path / "m1") | {"sso_address": address}
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": host}}}))
     content = "{{ sso_address is defined }} {{ ansible_facts.fqdn is defined }}"
     use = {"ansible.builtin.copy": {"content": content, "dest": f"{tmp_path}/known"}}
@@ -36,7 +37,7 @@ def test_a_later_play_knows_an_address_that_is_made_from_facts(tmp_path: pathlib
 
 @pytest.mark.slow
 def test_any_variable_may_refer_to_facts_even_inside_a_list(tmp_path: pathlib.Path) -> None:
-    host = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "sso_snapshot_places": ["/mnt/{{ ansible_facts.system }}"]}
+    host = make_host(tmp_path / "m1") | {"sso_snapshot_places": ["/mnt/{{ ansible_facts.system }}"]}
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": host}}}))
     use = {"ansible.builtin.copy": {"content": "{{ sso_snapshot_places[0] }}", "dest": f"{tmp_path}/known"}}
     (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task]} for task in (FIRST_TASK, use)]))

@@ -146,8 +146,8 @@ def test_run_without_any_task_is_refused(node: ControlNode, options: str, cause:
     assert cause in node.refusal(f"holdfast.sso.status {options}", expected_code=4)
 
 
-# issue_certificate needs no host, and status only reports. The sample inventory has no host for the others.
-@pytest.mark.parametrize("playbook", sorted(set(PLAYBOOKS) - {"issue_certificate", "status", "event_listener", "rebuild_cluster", "remove_cluster_master"}))
+# status only reports. The sample inventory has no host for the others.
+@pytest.mark.parametrize("playbook", sorted(set(PLAYBOOKS) - {"status", "event_listener", "rebuild_cluster", "remove_cluster_master"}))
 def test_complete_command_passes_the_guard_and_fails_if_no_host_answers(node: ControlNode, playbook: str) -> None:
     code, printed = node.run(f"{command_for(playbook)} -i env")
     assert code in (2, 4) and node.has_connected, printed

@@ -18,8 +18,8 @@ def read(*patterns: str) -> str:
 PLAYS, PLUGINS = read("roles/*/[dhtv]*/**/*.yml", "roles/*/templates/*", "playbooks/**/*.yml"), read("plugins/**/*.py")
 DEFINITION = re.compile(rf"(?m)\b({NAME})(?=: |:$)|(?:register|loop_var|index_var|key): ({NAME})")
 SET_BY_PLAYS = {first or second for first, second in DEFINITION.findall(PLAYS)}
-SET_BY_PLUGINS = set(re.findall(rf'"({NAME})":', PLUGINS))
-USED = {*re.findall(rf"\b{NAME}", DEFINITION.sub("", PLAYS)), *re.findall(rf"""["']({NAME})["'](?!:)""", PLUGINS)}
+SET_BY_PLUGINS = set(re.findall(rf'"({NAME})"(?::|\] = )', PLUGINS))
+USED = {*re.findall(rf"\b{NAME}", DEFINITION.sub("", PLAYS)), *re.findall(rf"""["']({NAME})["'](?!:|\] = )""", PLUGINS)}
 
 
 def test_every_variable_that_is_read_is_set() -> None:

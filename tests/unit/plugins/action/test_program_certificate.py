@@ -6,66 +6,40 @@
 
 from __future__ import annotations
 
-import datetime
 import functools
 import pathlib
-import socket
 import subprocess
 import sys
 import tomllib
-import types
 import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.action import _program_certificate as program_certificate
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import find_x509_extension, public_key_der
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.tests.unit.support.admin_world import Failed, Laptop, World
+from ansible_collections.holdfast.sso.tests.unit.support.fake_vault import FakeVault
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
 
 ROOT = pathlib.Path(__file__).resolve().parents[4]
-NOW = datetime.datetime.now(datetime.UTC)
 HOSTS = {
     "m1": {"ansible_host": "192.0.2.1", "sso_address": "m1.example.com:7443"},
-    "M2": {"ansible_host": "m2.example.com", "sso_certificate_names": "DNS:sso.example.com,192.0.2.2"},
+    "m2": {"ansible_host": "m2.example.com", "sso_certificate_names": "DNS:sso.example.com,192.0.2.2"},
 }
 
 
-class NoVault:
-    """A run without a vault password."""
-
-    has_password = False
-
-    def decrypt(self, content: bytes) -> bytes:
-        raise NotImplementedError
-
-    def encrypt(self, content: bytes, like: bytes | None) -> bytes:
-        raise NotImplementedError
-
-
 class Issuer:
-    """The action with the files of one environment."""
+    def __init__(self, laptop: Laptop) -> None:
+        self.laptop, self.directory = laptop, laptop.folder / "programs/billing.example.com"
 
-    def __init__(self, directory: pathlib.Path) -> None:
-        self.directory, self.pki = directory / "program", directory / "pki"
-        self.variables: dict[str, t.Any] = {"hostvars": HOSTS, "groups": {"sso_database": list(HOSTS)}}
-        self.pki.mkdir()
-        self.make_ca("ca")
+    def run(self, program: str = "billing.example.com", **variables: t.Any) -> dict[str, t.Any]:
+        return self.laptop.issue_certificate(program, **{"of_hosts": HOSTS, "sso_certificate_days": 90} | variables)
 
-    def make_ca(self, name: str) -> None:
-        key = ca.generate_private_key_pem()
-        (self.pki / f"{name}.key").write_bytes(key)
-        (self.pki / f"{name}.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, NOW))
-
-    def run(self, program: str = "billing.example.com", check: bool = False, **options: t.Any) -> dict[str, t.Any]:
-        action = program_certificate.ActionModule.__new__(program_certificate.ActionModule)
-        action._task, action._task_vars = types.SimpleNamespace(check_mode=check), self.variables
-        action._templar = types.SimpleNamespace(template=lambda value: value)
-        needed = {"program": program, "directory": str(self.directory), "request": None, "pki_dir": str(self.pki)}
-        return action.issue({**needed, "days": 90, "renew_days": 30, **options}, ControlNodeFiles(NoVault()))
+    def report(self, **variables: t.Any) -> str:
+        return "\n".join(self.run(**variables)["msg"])
 
     def content(self) -> dict[str, bytes]:
         return {path.name: path.read_bytes() for path in self.directory.glob("*")}
@@ -75,39 +49,38 @@ class Issuer:
 
 
 @pytest.fixture
-def issuer(tmp_path: pathlib.Path) -> Issuer:
-    return Issuer(tmp_path)
+def issuer(running: World) -> Issuer:
+    return Issuer(running.bob)
 
 
-def test_a_certificate_is_issued_once_and_renewed_when_it_is_due(issuer: Issuer) -> None:
+def test_a_certificate_is_issued_once_and_renewed_when_it_is_due(issuer: Issuer, running: World) -> None:
     """Check mode predicts each run and writes nothing. The key stays the same."""
     results = []
     for renew_days in (30, 30, 91, 30):
-        before = issuer.content()
-        predicted = issuer.run(check=True, renew_days=renew_days)
-        assert issuer.content() == before
-        result = issuer.run(renew_days=renew_days)
-        assert predicted == result
+        before, disks = issuer.content(), running.read_disks()
+        predicted = issuer.run(check=True, sso_certificate_renew_days=renew_days)["changed"]
+        assert (issuer.content(), running.read_disks()) == (before, disks)
+        assert issuer.run(sso_certificate_renew_days=renew_days)["changed"] == predicted
         after = issuer.content()
-        results.append((result["changed"], sorted(name for name in after if after[name] != before.get(name))))
-    assert results == [(True, ["ca.pem", "client.key", "client.pem"]), (False, []), (True, ["client.pem"]), (False, [])]
+        results.append((predicted, sorted(name for name in after if after[name] != before.get(name))))
+    assert results == [(True, ["ca.pem", "client.key", "client.pem", "client.toml"]), (False, []), (True, ["client.pem"]), (False, [])]
     assert (issuer.directory / "client.key").stat().st_mode & 0o777 == 0o600
-    assert (issuer.pki / "issued/programs/billing.example.com.pem").read_bytes() == after["client.pem"]
+    assert all(after["client.pem"].decode() in host.directory.values() for host in running.servers.values())
 
 
 def test_a_certificate_identifies_a_client_and_no_server(issuer: Issuer) -> None:
-    assert issuer.run("Billing.Example.com")["principal"] == "certificate:billing.example.com"
+    assert "--add certificate:billing.example.com" in issuer.report(program="Billing.Example.com")
     certificate = issuer.certificate()
     assert find_x509_extension(certificate, x509.SubjectAlternativeName).get_values_for_type(x509.DNSName) == ["billing.example.com"]
     assert list(find_x509_extension(certificate, x509.ExtendedKeyUsage)) == [x509.ExtendedKeyUsageOID.CLIENT_AUTH]
 
 
-@pytest.mark.parametrize("name", ["m1", "m2", "M1.example.com", "m2.example.com", "sso.example.com"])
+@pytest.mark.parametrize("name", ["db1", "M2", "M1.example.com", "m2.example.com", "sso.example.com"])
 def test_no_program_gets_a_name_of_a_server(issuer: Issuer, name: str) -> None:
     """PostgreSQL would let a program with the name of a server log in to the SSO database."""
-    with pytest.raises(ControlNodeFileError, match=f"refused: {name.lower()} is a name of the host"):
+    with pytest.raises(Failed, match=f"{name.lower()} is a name of the host"):
         issuer.run(name)
-    assert issuer.content() == {}
+    assert not issuer.directory.parent.exists()
 
 
 @functools.cache
@@ -123,78 +96,102 @@ def test_programs_have_the_names_that_ssod_can_revoke(issuer: Issuer, name: str,
         assert issuer.run(name)["changed"]
         assert not issuer.run(name)["changed"]
     else:
-        with pytest.raises(ControlNodeFileError, match="cannot be the name of a program"):
+        with pytest.raises(Failed, match="cannot be the name of a program"):
             issuer.run(name)
 
 
-def test_the_next_ca_issues_new_certificates_while_both_are_trusted(issuer: Issuer) -> None:
+def test_the_next_ca_waits_for_the_programs_and_issues_while_both_are_trusted(issuer: Issuer, running: World) -> None:
     issuer.run()
-    issuer.make_ca("ca-new")
-    (issuer.pki / "rollover").write_text("issue\n")
+    with pytest.raises(Failed, match=r"unless they trust the new CA: billing\.example\.com"):
+        running.alice.rotate_ca("trust", "issue", sso_ca_programs_trust=False)
+    running.alice.rotate_ca("issue")
     assert issuer.run()["changed"]
-    assert issuer.certificate().issuer == x509.load_pem_x509_certificate((issuer.pki / "ca-new.pem").read_bytes()).subject
-    assert issuer.content()["ca.pem"] == (issuer.pki / "ca.pem").read_bytes() + (issuer.pki / "ca-new.pem").read_bytes()
+    assert issuer.certificate().issuer == x509.load_pem_x509_certificate((running.alice.folder / "pki/ca-new.pem").read_bytes()).subject
+    assert issuer.content()["ca.pem"] == b"".join((running.alice.folder / "pki" / name).read_bytes() for name in ("ca.pem", "ca-new.pem"))
 
 
-@pytest.mark.parametrize("missing", ["ca.pem", "ca.key"])
-def test_a_control_node_without_the_ca_is_refused(issuer: Issuer, missing: str) -> None:
-    (issuer.pki / missing).unlink()
-    for check in (True, False):
-        with pytest.raises(ControlNodeFileError, match=f"does not have the environment's CA .missing: .*{missing}"):
-            issuer.run(check=check)
+@pytest.mark.parametrize("check", [True, False])
+def test_a_control_node_without_the_admin_key_is_refused(issuer: Issuer, check: bool) -> None:
+    issuer.laptop.key_file.unlink()
+    with pytest.raises(Failed, match="lacks its admin key"):
+        issuer.run(check=check)
 
 
-def test_a_signing_request_keeps_the_key_where_it_is(issuer: Issuer, tmp_path: pathlib.Path) -> None:
-    file = tmp_path / "billing.csr"
+def test_one_server_is_enough_even_during_another_run_but_none_is_not(issuer: Issuer, running: World) -> None:
+    running.switch_off(*running.servers)
+    with pytest.raises(Failed, match="m1: no route to host"):
+        issuer.run()
+    running.switch_off("m1", "m2")
+    running.hosts["s1"].holder = "site.yml of alice"
+    with running.killing("records", "s1"):
+        issuer.run()
+    assert list(issuer.content()) == ["client.key"]
+    assert issuer.run()["changed"]
+
+
+def test_no_certificate_comes_from_an_unfinished_change(issuer: Issuer, running: World) -> None:
+    with running.killing("state", "m1"):
+        running.alice.rotate_ca("trust")
+    before = running.read_disks()
+    with pytest.raises(Failed, match=r"has not finished a change.*run site\.yml first"):
+        issuer.run()
+    assert (running.read_disks(), issuer.content()) == (before, {})
+
+
+def test_key_of_a_program_gets_the_vault_password_of_the_admin_key(issuer: Issuer) -> None:
+    issuer.laptop.write("admin.key", FakeVault("prod").encrypt(issuer.laptop.key_file.read_bytes(), None))
+    issuer.laptop.vault = FakeVault("dev", "prod")
+    assert "client.key is encrypted" in issuer.report()
+    assert issuer.content()["client.key"].startswith(b"$ANSIBLE_VAULT;prod;")
+
+
+def test_a_signing_request_keeps_the_key_where_it_is(issuer: Issuer) -> None:
     key = ca.generate_private_key_pem()
-    file.write_bytes(ca.create_csr(key))
-    assert [pathlib.Path(path).name for path in issuer.run(request=str(file))["files"]] == ["client.pem", "ca.pem"]
-    assert not issuer.run(request=str(file))["changed"]
-    assert sorted(issuer.content()) == ["ca.pem", "client.pem"]
+    file = issuer.laptop.write("billing.csr", ca.create_csr(key))
+    assert "client.key" not in issuer.report(sso_program_request=file)
+    assert not issuer.run(sso_program_request=file)["changed"]
+    assert sorted(issuer.content()) == ["ca.pem", "client.pem", "client.toml"]
     assert public_key_der(issuer.certificate().public_key()) == public_key_der(load_pem_private_key(key, None).public_key())
 
 
-def test_a_signing_request_that_no_server_would_accept_is_refused(issuer: Issuer, tmp_path: pathlib.Path) -> None:
-    file = tmp_path / "billing.csr"
+def test_a_signing_request_that_no_server_would_accept_is_refused(issuer: Issuer) -> None:
     weak = x509.CertificateSigningRequestBuilder(x509.Name([])).sign(rsa.generate_private_key(65537, 1024), hashes.SHA256())
     for content, error in ((weak.public_bytes(Encoding.PEM), "RSA key has 1024 bits"), (weak.public_bytes(Encoding.DER), "is not in PEM")):
-        file.write_bytes(content)
-        with pytest.raises(ControlNodeFileError, match=error):
-            issuer.run(request=str(file))
+        with pytest.raises(Failed, match=error):
+            issuer.run(sso_program_request=issuer.laptop.write("billing.csr", content))
 
 
-@pytest.fixture
-def closed_port() -> t.Iterator[str]:
-    with socket.socket() as reserved:
-        reserved.bind(("127.0.0.1", 0))
-        yield f"127.0.0.1:{reserved.getsockname()[1]}"
+def test_a_certificate_is_renewed_during_an_outage_and_is_not_called_valid(issuer: Issuer, running: World) -> None:
+    assert "NOT KNOWN" not in issuer.report()
+    first, report = issuer.certificate(), issuer.report(sso_certificate_renew_days=91)
+    assert issuer.certificate() != first
+    assert "NOT KNOWN whether its key is revoked" in report and f"{running.closed_port}: Connection refused" in report
 
 
-def test_a_certificate_is_renewed_during_an_outage_and_is_not_called_valid(issuer: Issuer, closed_port: str) -> None:
-    issuer.variables["sso_lookup_servers"] = [closed_port]
-    assert issuer.run()["unchecked"] == ""
-    renewed = issuer.run(renew_days=91)
-    assert renewed["changed"] and f"{closed_port}: Connection refused" in renewed["unchecked"]
-
-
-def test_a_program_gets_no_second_valid_key(issuer: Issuer, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_colleague_makes_a_new_key_and_is_told_of_the_earlier_one(issuer: Issuer, running: World) -> None:
     issuer.run()
-    issuer.directory.rename(tmp_path / "laptop")
-    for check in (True, False):
-        with pytest.raises(ControlNodeFileError, match=r"has another key.*issued/programs/billing\.example\.com\.pem"):
-            issuer.run(check=check)
-    assert issuer.content() == {}
-    issuer.variables["sso_lookup_servers"] = ["m1:7443"]
+    colleague = Issuer(running.alice)
+    report = colleague.report()
+    (earlier,) = colleague.directory.glob("earlier-*.pem")
+    assert "THIS IS A NEW KEY" in report and f"`ssoctl servers revoke` with {earlier}" in report
+    assert (earlier.read_bytes(), colleague.certificate().public_key() == issuer.certificate().public_key()) == (issuer.content()["client.pem"], False)
+
+
+def test_revoked_key_is_replaced(issuer: Issuer, monkeypatch: pytest.MonkeyPatch) -> None:
+    issuer.run()
+    first = issuer.content()["client.key"]
     monkeypatch.setattr(program_certificate, "is_key_revoked", lambda *_: True)
-    assert issuer.run()["changed"]
+    report = issuer.report()
+    assert issuer.content()["client.key"] != first and "its earlier key is revoked" in report and "SAME RIGHTS" not in report
+    with pytest.raises(Failed, match="is revoked: make a new key"):
+        issuer.run(sso_program_request=issuer.laptop.write("billing.csr", ca.create_csr(first)))
 
 
-def test_only_sso_address_replaces_an_address_of_the_configuration(issuer: Issuer, closed_port: str) -> None:
+def test_only_sso_address_replaces_an_address_of_the_configuration(issuer: Issuer) -> None:
     def addresses(**hostvars: dict[str, str]) -> list[str]:
-        issuer.variables = {"hostvars": HOSTS | hostvars, "groups": {"all": list(hostvars), "sso_servers": list(hostvars)}}
-        issuer.variables["sso_lookup_servers"] = [closed_port]
-        issuer.run()
-        assert not issuer.run()["changed"]
+        inventory = {"of_hosts": hostvars, "groups": {"all": list(hostvars), "sso_servers": list(hostvars)}}
+        issuer.run(**inventory)
+        assert not issuer.run(**inventory)["changed"]
         return [each["address"] for each in tomllib.loads(issuer.content()["client.toml"].decode())["servers"]]
 
     assert addresses(m1={"ansible_host": "192.0.2.1"}, s1={"ansible_host": "2001:db8::1"}) == ["192.0.2.1:7443", "[2001:db8::1]:7443"]

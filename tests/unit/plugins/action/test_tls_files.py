@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.ownership import parse_host_files
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.ownership import parse_host_files
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 

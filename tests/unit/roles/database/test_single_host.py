@@ -19,6 +19,7 @@ import tempfile
 import typing as t
 
 import pytest
+from ansible_collections.holdfast.sso.tests.unit.support.local_hosts import make_host
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("postgres"), pytest.mark.needs("root")]
 SYSTEMCTL = """#!/bin/sh
@@ -45,7 +46,8 @@ class Host:
             (root / name).chmod(0o755)
 
     def run(self, *arguments: str, included: t.Sequence[str] = (), servers: t.Sequence[str] = ("m1", "m2"), code: int = 0, **variables: t.Any) -> str:
-        inventory = {"sso_database": {"hosts": {"db1": {"ansible_host": "127.0.0.1"}}}, "sso_servers": {"hosts": dict.fromkeys(servers)}}
+        inventory = {"sso_database": {"hosts": {"db1": {"ansible_host": "127.0.0.1"}}}}
+        inventory["sso_servers"] = {"hosts": {name: make_host(self.root / name) for name in servers}}
         tasks = [{"import_role": {"name": "holdfast.sso.database", "tasks_from": "converge", "public": False}, "when": not included}]
         tasks += [{"include_role": {"name": "holdfast.sso.database", "tasks_from": entry}} for entry in included]
         (self.root / "hosts.json").write_text(json.dumps(inventory))
@@ -60,7 +62,7 @@ class Host:
             "_sso_os": {"package_manager": "apt", "postgresql_server": "bash", "postgresql_packages": []},
         } | variables
         command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "-e", json.dumps(variables), *arguments]
-        environment = os.environ | {"PATH": f"{self.root}:{os.environ['PATH']}", "HOME": str(self.root)}
+        environment = os.environ | {"PATH": f"{self.root}:{os.environ['PATH']}", "HOME": str(self.root), "HOLDFAST_RUNNER": "false"}
         done = subprocess.run(command, cwd=self.root, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
         assert done.returncode == code, done.stdout + done.stderr
         return " ".join((done.stdout + done.stderr).split())

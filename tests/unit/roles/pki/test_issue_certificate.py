@@ -2,48 +2,48 @@
 # GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""issue_certificate.yml works without a connection, with a CA key that ansible-vault has encrypted, and prints no key."""
+"""issue_certificate.yml works with an admin key that ansible-vault has encrypted, takes no lock, and prints no key."""
 
 from __future__ import annotations
 
-import datetime
-import pathlib
-import socket
+import json
 import subprocess
 import sys
 import tomllib
 
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.tests.unit.support.admin_world import World
+from ansible_collections.holdfast.sso.tests.unit.support.local_hosts import make_host
 
 VAULT = VaultLib([("default", VaultSecret(b"a password"))])
 
 
 @pytest.mark.slow
-def test_a_program_gets_a_certificate_from_an_encrypted_ca(tmp_path: pathlib.Path) -> None:
-    key = ca.generate_private_key_pem()
-    (tmp_path / "pki").mkdir()
-    (tmp_path / "pki/ca.key").write_bytes(VAULT.encrypt(key))
-    (tmp_path / "pki/ca.pem").write_bytes(ca.create_ca_certificate(key, "e", 3650, datetime.datetime.now(datetime.UTC)))
-    (tmp_path / "password").write_text("a password")
-    (tmp_path / "hosts.yml").write_text("sso_servers: {hosts: {m1: {ansible_host: 192.0.2.1, sso_address: '{{ ansible_facts.eth1.ipv4.address }}:7443'}}}")
-    command = [sys.executable, "-m", "ansible", "playbook", "holdfast.sso.issue_certificate", "-i", "hosts.yml", "--vault-password-file", "password"]
-    options = ["-e", f"sso_control_dir={tmp_path}", "-e", "sso_program=billing.example.com", "--diff", "-vvv"]
-    done = subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, text=True, check=False)
+def test_a_program_gets_a_certificate_with_an_encrypted_admin_key(running: World) -> None:
+    bob, m1 = running.bob, running.root / "m1"
+    key, ca_key = bob.key, running.alice.state.issuer.key
+    host = make_host(m1) | {"ansible_host": "192.0.2.1", "sso_address": "{{ ansible_facts.eth1.ipv4.address }}:7443"}
+    (m1 / "etc/ssod/admin").mkdir()
+    (m1 / "etc/ssod/admin/state").write_text(running.hosts["m1"].directory["state"])
+    (m1 / "etc/ssod/admin" / next(name for name in running.hosts["m1"].directory if name.startswith("stored-"))).touch()
+    bob.write("admin.key", VAULT.encrypt(bob.key_file.read_bytes()))
+    bob.write("password", "a password")
+    bob.write("hosts.json", json.dumps({"sso_servers": {"hosts": {"m1": host}}}))
+    command = [sys.executable, "-m", "ansible", "playbook", "holdfast.sso.issue_certificate", "-i", "hosts.json", "--vault-password-file", "password"]
+    command += ["-e", json.dumps(bob.variables), "-e", "sso_program=billing.example.com", "--diff", "-vvv"]
+    done = subprocess.run(command, cwd=bob.folder, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout
-    files = [tmp_path / "programs/billing.example.com" / name for name in ("client.key", "client.pem", "ca.pem", "client.toml")]
+    files = [bob.folder / "programs/billing.example.com" / name for name in ("client.key", "client.pem", "ca.pem", "client.toml")]
     assert tomllib.loads(files[3].read_text())["servers"] == [{"name": "m1", "address": "192.0.2.1:7443"}]
+    assert ([each.read_text() for each in m1.glob("etc/ssod/admin/program-*")], list(m1.glob("run/*"))) == ([files[1].read_text()], [])
     printed = " ".join(done.stdout.split())
     assert [file for file in files if f"{file}" not in printed] == []
     assert "ssoctl application users APP --add certificate:billing.example.com" in printed
-    secret = [line for each in (key, VAULT.decrypt(files[0].read_bytes())) for line in each.decode().splitlines() if "-----" not in line]
+    secret = [line for each in (ca_key, VAULT.decrypt(files[0].read_bytes()).decode()) for line in each.splitlines() if "-----" not in line]
     assert len(secret) == 6
-    assert [line for line in secret if line in done.stdout + done.stderr] == []
+    assert [line for line in (*secret, key.key.hex(), key.passphrase) if line in done.stdout + done.stderr] == []
     files[3].write_text("# my own")
-    with socket.socket() as closed:
-        closed.bind(("127.0.0.1", 0))
-        options += ["-e", f"sso_lookup_servers=127.0.0.1:{closed.getsockname()[1]}"]
-        done = subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, text=True, check=False)
+    done = subprocess.run(command, cwd=bob.folder, capture_output=True, text=True, check=False)
     assert done.returncode == 0 and "NOT KNOWN whether its key is revoked" in " ".join(done.stdout.split())
     assert files[3].read_text() == "# my own"

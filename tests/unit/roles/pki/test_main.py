@@ -15,7 +15,10 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import open_state
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admin_key import parse_key
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
+from ansible_collections.holdfast.sso.tests.unit.support.local_hosts import make_host
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root")]
 HOSTS = ("m1", "m2")
@@ -25,22 +28,23 @@ class Place:
     def __init__(self, path: pathlib.Path) -> None:
         self.path = path
         directory = f"{path}/{{{{ _sso_asked_server | default(inventory_hostname) }}}}"
-        self.hosts: dict[str, dict[str, t.Any]] = {name: {"sso_certificate_directory": directory} for name in HOSTS}
+        self.hosts = {name: make_host(path / "machines" / name) | {"sso_certificate_directory": directory} for name in HOSTS}
         for name in HOSTS:
-            (path / name).mkdir()
+            (path / name).symlink_to(f"machines/{name}/etc/ssod/tls")
 
-    def run(self, *options: str, entry_point: str = "main", code: int = 0, **variables: t.Any) -> str:
-        shared = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "sso_certificate_python": sys.executable}
-        shared |= {"sso_control_dir": f"{self.path}/control", "sso_certificate_group": "root", **variables}
+    def run(self, *options: str, entry_point: str = "main", code: int = 0, then: t.Sequence[object] = (), **variables: t.Any) -> str:
+        shared = {"sso_certificate_python": sys.executable, "sso_control_dir": f"{self.path}/control", "sso_certificate_group": "root", **variables}
         (self.path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": self.hosts, "vars": shared}}))
         role = {"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": entry_point, "rolespec_validate": False}}
-        play = {"hosts": list(HOSTS), "gather_facts": False, "strategy": "free" if entry_point == "main" else "linear", "tasks": [role]}
+        play = {"hosts": list(HOSTS), "gather_facts": False, "strategy": "free" if entry_point == "main" else "linear", "tasks": [role, *then]}
         (self.path / "play.json").write_text(json.dumps([play]))
         command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "--diff", "-vvv", *options]
-        done = subprocess.run(command, cwd=self.path, env=os.environ | {"HOLDFAST_RUNNER": "false"}, capture_output=True, text=True, check=False)
+        environment = os.environ | {"HOLDFAST_RUNNER": "false", "HOME": f"{self.path}/home"}
+        done = subprocess.run(command, cwd=self.path, env=environment, capture_output=True, text=True, check=False)
         printed = done.stdout + done.stderr
         assert done.returncode == code, printed
         assert [path for path in self.path.rglob("*.key") if path.read_text().splitlines()[2] in printed] == []
+        assert not (self.path / "home/.config").exists()
         return " ".join(printed.split())
 
     def read(self, pattern: str) -> dict[str, bytes]:
@@ -58,11 +62,20 @@ def count_modules(printed: str) -> int:
 
 def test_first_run_needs_two_modules_for_a_host_and_the_second_none(place: Place) -> None:
     assert "m1 would get a private key" in place.run("--check")
-    assert (place.read("m?/*"), place.read("control/*")) == ({}, {})
+    assert (place.read("m?/*"), place.read("control/*"), place.read("machines/*/run/*"), place.read("machines/*/etc/ssod/admin/*")) == ({}, {}, {}, {})
     assert count_modules(place.run()) == 2 * len(HOSTS)
     assert set(place.read("m?/ca.pem").values()) == set(place.read("control/pki/ca.pem").values())
+    key, (first, second) = parse_key(place.read("control/admin.key")["control/admin.key"]), place.read("machines/*/etc/ssod/admin/state").values()
+    assert first == second and open_state(first.decode(), key).trusted_pem == (place.path / "m1/ca.pem").read_text()
     again = place.run()
     assert (count_modules(again), again.count("changed=0")) == (0, len(HOSTS))
+
+
+def test_passphrase_of_the_admin_key_is_hidden_in_later_tasks(place: Place) -> None:
+    show = {"ansible.builtin.debug": {"msg": "{{ lookup('ansible.builtin.file', sso_control_dir ~ '/admin.key').splitlines()[-2] }}"}}
+    printed = [place.run(then=[show]) for _run in range(2)]
+    passphrase = parse_key((place.path / "control/admin.key").read_bytes()).passphrase
+    assert [("$REDACTED$" in each, passphrase in each) for each in printed] == [(True, False)] * 2
 
 
 def test_next_run_repairs_what_was_altered_by_hand(place: Place) -> None:
@@ -82,15 +95,15 @@ def test_refused_key_is_replaced_unless_no_new_one_could_be_certified(place: Pla
     place.run(sso_certificate_refused_keys="all")
     second = place.read("m?/server.*")
     assert set(first.values()).isdisjoint(second.values())
-    (place.path / "control/pki/ca.key").unlink()
+    (place.path / "control/admin.key").unlink()
     assert "cannot certify a new key" in place.run(sso_certificate_refused_keys="all", sso_ca_key_is_lost=True, code=2)
     assert place.read("m?/server.*") == second
 
 
 def test_new_host_gets_no_new_ca_beside_a_server_that_has_one(place: Place) -> None:
     place.run("--limit", "m1")
-    assert "a host belongs to an environment whose files" in place.run(sso_control_dir=f"{place.path}/empty", code=2)
-    assert (place.read("m2/*"), place.read("empty/pki/*")) == ({}, {})
+    assert "lacks its admin key" in place.run(sso_control_dir=f"{place.path}/empty", code=2)
+    assert (place.read("m2/*"), place.read("empty/*")) == ({}, {})
 
 
 def test_postgresql_keeps_a_name_while_a_server_is_silent(place: Place) -> None:
@@ -110,8 +123,8 @@ def test_postgresql_keeps_a_name_while_a_server_is_silent(place: Place) -> None:
 @pytest.mark.parametrize("is_remote", [True, False])
 def test_own_files_are_installed_once_and_wrong_ones_never(place: Place, is_remote: bool) -> None:
     place.run("--limit", "m1")
-    (place.path / "m1").rename(place.path / "own")
-    (place.path / "m1").mkdir()
+    (tls := (place.path / "m1").resolve()).rename(place.path / "own")
+    tls.mkdir()
     own = {"sso_service_certificate_file": f"{place.path}/own/server.pem"}
     own |= {"sso_service_certificate_key_file": f"{place.path}/own/server.key", "sso_certificate_ca_file": f"{place.path}/own/ca.pem"}
     own |= {"sso_certificate_source": "files", "sso_certificate_files_remote": is_remote}
@@ -141,7 +154,7 @@ def test_ca_is_replaced_step_by_step(place: Place) -> None:
 
 
 def test_host_outside_the_limit_is_not_read_over_the_connection_of_another_one(place: Place) -> None:
-    place.hosts["m1"] = {"ansible_connection": None, "ansible_ssh_executable": "/bin/false"}
+    place.hosts["m1"] = {"ansible_ssh_executable": "/bin/false"}
     assert "m1: it was not asked" in place.run("--limit", "m2", entry_point="control_node", code=2)
 
 

@@ -11,9 +11,9 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.environment import EnvironmentPreflight, environment_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.server_settings import server_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder import ownership
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.settings import Settings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._server.standby import Server, new_standby_errors, reason_to_keep
@@ -34,7 +34,7 @@ class Situation(t.NamedTuple):
     stopped: tuple[str, ...] = ()
     forbidden: tuple[str, ...] = ()  # sso_may_become_master: false
     engine: str = ""
-    environment: str = "production"  # sso_environment, which chooses the folder with the CA
+    environment: str = "production"  # sso_environment, which chooses the admin key
     newer_rows: int = 0
     is_restoring: bool = False
 
@@ -72,8 +72,7 @@ def plan(edit: t.Mapping[str, str], now: Situation) -> str:
     listed = [name for name in present if name in named and name not in now.forbidden]
     parts = {name: state["host"]["parts"] for name, state in states.items() if "host" in state}
     known = [ownership.certificate_fingerprint(CA)] if now.environment == "production" else []
-    trusts = [ownership.HostTrust(name, {"ca.pem": [CA]}) for name in present]
-    errors = list(ownership.check_host_ownership(ownership.ControlNodePki(now.environment, "pki", known, bool(known)), trusts).refusals)
+    errors = ownership.foreign_ca_errors({name: {"/tls/ca.pem": ca.certificate_to_pem(CA)} for name in present}, known)
     errors += environment_errors(EnvironmentPreflight(groups, states, engine=engine, parts=parts))
     errors += new_standby_errors(states=states, listed=listed, servers=servers, topology=TOPOLOGY)
     url = "postgresql+psycopg://db/sso" if engine == "external" else None

@@ -6,13 +6,11 @@
 
 from __future__ import annotations
 
-import datetime
 import pathlib
 import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.plugin_utils._checks.new_environment import Survey, new_environment_errors
-from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 
 GROUPS = {"sso_servers": ["m1", "s1"], "sso_master": ["m1"], "sso_database": ["db1"]}
 NEW_HOSTS: dict[str, list[str]] = {"m1": [], "s1": [], "db1": []}
@@ -72,17 +70,6 @@ def test_new_servers_may_join_a_database_that_can_have_the_environment_of_the_ba
     assert errors({"db1": ["postgresql", "postgresql database"]}, backup_dir=backup_dir) == ""
     external = Survey({"sso_servers": ["m1"]}, {"m1": []}, "external", backup_dir=backup_dir)
     assert list(new_environment_errors(external)) == []
-
-
-@pytest.mark.parametrize(("certified", "is_refused"), [("production-m1", True), ("m1", False)])
-def test_ca_of_other_hosts_is_refused_but_an_interrupted_first_run_goes_on(tmp_path: pathlib.Path, certified: str, is_refused: bool) -> None:
-    key, now = ca.generate_private_key_pem(), datetime.datetime.now(datetime.UTC)
-    authority = ca.load_ca(ca.create_ca_certificate(key, "standby", 10, now), key)
-    spec = ca.CertificateSpec(certified, ca.subject_alternative_names([f"DNS:{certified}"]), 5)
-    issued = ca.issue_certificate(authority, ca.create_csr(ca.generate_private_key_pem()), spec, now)
-    (tmp_path / "issued").mkdir()
-    (tmp_path / "issued/host.pem").write_text(ca.certificate_to_pem(issued))
-    assert ("a folder of its own" in errors({}, pki_dir=str(tmp_path))) == is_refused
 
 
 def test_silent_server_may_have_the_environment_of_the_backups(backup_dir: str) -> None:

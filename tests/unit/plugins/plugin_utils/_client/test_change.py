@@ -17,7 +17,6 @@ import typing as t
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._deliveries import request as paths
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.change import Request, plan_change
-from ansible_collections.holdfast.sso.plugins.plugin_utils._client.checks import find_directories
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.deliveries import read_deliveries
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.host import SCRIPT, Host, parse_host
 
@@ -108,21 +107,6 @@ def test_new_servers_restart_the_service_even_without_the_list() -> None:
     host = apply(FIRST)
     change = plan_change(dataclasses.replace(request(None, is_list=True), config="others"), host)
     assert change.is_due and change.request.plan["revision"] != host.read_document()["revision"]
-
-
-@pytest.mark.parametrize(
-    ("own", "expected"),
-    [
-        (("/app/.holdfast", ""), ("/env/.holdfast", "/env/.holdfast/pki")),
-        (("/app/.holdfast", "/app/.holdfast/pki"), ("/env/.holdfast", "/env/.holdfast/pki")),
-        (("/of/play", ""), ("/of/play", "/of/play/pki")),
-        (("/app/.holdfast", "/of/play"), ("/env/.holdfast", "/of/play")),
-    ],
-)
-def test_client_of_a_second_inventory_uses_the_directories_of_the_servers(own: tuple[str, str], expected: tuple[str, str]) -> None:
-    hostvars = {"web1": {"sso_control_dir": "/app/.holdfast"}, "m1": {"sso_control_dir": "/env/.holdfast"}}
-    found = find_directories(name="web1", servers=["m1"], hostvars=hostvars, own={"sso_control_dir": own[0], "sso_pki_dir": own[1], "sso_environment": ""})
-    assert (found["control"], found["pki"]) == expected
 
 
 def test_task_asks_only_for_its_own_deliveries_and_units() -> None:

@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 import datetime
-import pathlib
 
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_key_hash
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import records
 from ansible_collections.holdfast.sso.plugins.plugin_utils._client.removal import (
     describe_removal,
     find_former_certificates,
@@ -22,23 +22,21 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 NOW = datetime.datetime.now(datetime.UTC)
 
 
-def test_keys_come_from_the_control_node_and_from_the_host(tmp_path: pathlib.Path) -> None:
+def test_keys_come_from_the_records_and_from_the_host() -> None:
     key = ca.generate_private_key_pem()
     authority = ca.load_ca(ca.create_ca_certificate(key, "test", 10, NOW), key)
     postgresql = ca.CertificateSpec("web1", ca.subject_alternative_names(["web1"]), None)
     specs = [ca.client_host_spec("Web1", None), ca.client_host_spec("Web1", None), ca.client_host_spec("web2", None), postgresql]
     issued = [ca.issue_certificate(authority, ca.create_csr(ca.generate_private_key_pem()), spec, NOW) for spec in specs]
     keys, pems = [certificate_key_hash(each) for each in issued], [ca.certificate_to_pem(each) for each in issued]
-    (tmp_path / "issued").mkdir()
-    for number, pem in enumerate([pems[0], *pems[2:], "damaged"]):
-        (tmp_path / f"issued/{number}.pem").write_text(pem, encoding="utf-8")
+    recorded = records.collect_records([(records.HOST, pem) for pem in (pems[0], *pems[2:], "damaged")], None)
 
     def list_keys(name: str, on_host: str) -> list[str]:
-        return [each["key"] for each in list_known_certificates(name, str(tmp_path), on_host)]
+        return [each["key"] for each in list_known_certificates(name, recorded, on_host)]
 
     assert [list_keys("web1", pems[1]), list_keys("web1", pems[2]), list_keys("web9", "damaged \udcff")] == [keys[:2], keys[:1], []]
     removed = [{"name": "web1", "revoked": [{"key": keys[0]}]}, {"name": "web2", "revoked": []}]
-    assert find_former_certificates(removed=removed, pki_dir=str(tmp_path)) == {keys[2]: pems[2]}
+    assert find_former_certificates(removed=removed, recorded=recorded) == {keys[2]: pems[2]}
 
 
 def test_removal_needs_a_client_and_the_database() -> None:

@@ -122,14 +122,13 @@ def test_wrong_delivery_is_refused(templates: pathlib.Path, given: list[object],
     [
         ({}, ""),
         ({"runs_ssod": True}, "remove_server.yml"),
-        ({"pki_dir": "/missing"}, "has no CA"),
         ({"has_servers": False}, "a second -i"),
         ({"missing_group": "web"}, "sso_client_group is web"),
     ],
 )
 def test_host_that_cannot_be_a_client_is_refused(changes: dict[str, t.Any], message: str) -> None:
     platform = {"name": "Debian", "distribution": "debian 13", "is_assumed": False, "systemd": 257, "user": "root"}
-    client = {"name": "web1", "has_servers": True, "platform": platform, "is_set_up": False, "runs_ssod": False, "pki_dir": "", "check_mode": False}
+    client = {"name": "web1", "has_servers": True, "platform": platform, "is_set_up": False, "runs_ssod": False}
     assert [message in each for each in client_errors(Client(**client | changes))] == [True] * bool(message)
 
 

@@ -11,34 +11,10 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import (
-    ControlNodeFileError,
-    ControlNodeFiles,
-    VaultPasswordError,
-)
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError, ControlNodeFiles
+from ansible_collections.holdfast.sso.tests.unit.support.fake_vault import FakeVault
 
 SECRET = b"a canary of a key\n"
-
-
-class FakeVault:
-    """Encrypts by reversing the content and adding the name of the password."""
-
-    def __init__(self, *passwords: str) -> None:
-        self.passwords = passwords
-
-    @property
-    def has_password(self) -> bool:
-        return bool(self.passwords)
-
-    def decrypt(self, content: bytes) -> bytes:
-        _unused, password, reversed_content = content.split(b";", 2)
-        if password.decode() not in self.passwords:
-            raise VaultPasswordError("no vault password of this run opens it")
-        return reversed_content[::-1]
-
-    def encrypt(self, content: bytes, like: bytes | None) -> bytes:
-        password = like.split(b";")[1] if like else self.passwords[0].encode()
-        return b"$ANSIBLE_VAULT;" + password + b";" + content[::-1]
 
 
 def files(*passwords: str) -> ControlNodeFiles:
@@ -119,15 +95,3 @@ def test_failed_write_keeps_the_old_file(path: str, monkeypatch: t.Any) -> None:
         files().write_public(path, b"new")
     assert content(path) == b"old"
     assert os.listdir(os.path.dirname(path)) == ["ca.key"]
-
-
-@pytest.mark.parametrize("encrypted", ["pki/ca.key", "pki/ca-new.key", "backup/passphrase.until-2027-01-04T133859Z", "programs/a/client.key", "rclone.conf"])
-def test_no_secret_is_written_in_plain_text_beside_an_encrypted_file(path: str, tmp_path: pathlib.Path, encrypted: str) -> None:
-    files("default").write_secret(str(tmp_path / encrypted), SECRET, like=path)
-    new = tmp_path / "backup/passphrase"
-    refusal = f"would be plain text, although {tmp_path / encrypted} is encrypted .* --vault-password-file"
-    with pytest.raises(ControlNodeFileError, match=refusal):
-        files().require_encryptable(str(new), like=path)
-    with pytest.raises(ControlNodeFileError, match=refusal):
-        files().write_secret(str(new), SECRET, like=path)
-    assert not new.exists()

@@ -10,7 +10,7 @@ import dataclasses
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import BackupSettings
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.protection import Protection
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import (
     MasterRun,
     master_errors,
@@ -19,9 +19,8 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import (
 )
 
 HOSTS = ["m1", "m2", "s1"]
-RUN = MasterRun("site", "production", asked="m1", servers=HOSTS, play_hosts=HOSTS, remaining_hosts=HOSTS, first_master="m1")
-PASSPHRASE = BackupSettings("/control/passphrase", has_passphrase=True)
-LOST_PASSPHRASE = BackupSettings("/control/passphrase")
+RUN = MasterRun("site", asked="m1", servers=HOSTS, play_hosts=HOSTS, remaining_hosts=HOSTS, first_master="m1")
+PASSPHRASE = Protection()
 KEPT = "/control/backup.age"
 Changes = dict[str, t.Any]
 
@@ -67,22 +66,8 @@ M2_IS_DEAD = {"remaining_hosts": ["m1", "s1"], "silent": {"m2": "No route to hos
     ],
 )
 def test_a_run_is_refused_for_its_one_reason(run: Changes, found: Changes, reason: str | None) -> None:
-    errors = master_errors(dataclasses.replace(RUN, **run), found, PASSPHRASE)
+    errors = master_errors(dataclasses.replace(RUN, **run), found)
     assert [reason in each for each in errors] == [True] if reason else errors == []
-
-
-@pytest.mark.parametrize("purpose", ["site", "backup", "rotate"])
-def test_a_lost_passphrase_is_replaced_only_on_request(purpose: str) -> None:
-    run = dataclasses.replace(RUN, purpose=purpose)
-    (error,) = master_errors(run, state(), LOST_PASSPHRASE)
-    assert "/control/passphrase, is not on this control node" in error
-    assert master_errors(run, state(), dataclasses.replace(LOST_PASSPHRASE, may_replace_passphrase=True)) == []
-    assert master_errors(run, state(), dataclasses.replace(LOST_PASSPHRASE, own_recipients=["age1a"])) == []
-
-
-def test_no_shares_are_made_beside_recipients() -> None:
-    (error,) = master_errors(RUN, state(), dataclasses.replace(PASSPHRASE, uses_shares=True, own_recipients=["age1a"]))
-    assert "are both set" in error
 
 
 @pytest.mark.parametrize(
@@ -116,10 +101,6 @@ def test_a_backup_whose_file_is_in_doubt_is_checked_or_made_again(own: str | Non
     found = state()
     found["environment"]["backup_file"] = own
     assert plan_master(dataclasses.replace(RUN, backup_files=of_all), found, PASSPHRASE, KEPT).needs_backup is needs_backup
-
-
-def test_a_backup_without_its_passphrase_does_not_count() -> None:
-    assert plan_master(RUN, state(), LOST_PASSPHRASE, KEPT).needs_backup
 
 
 @pytest.mark.parametrize(

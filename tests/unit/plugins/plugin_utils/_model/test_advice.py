@@ -10,7 +10,6 @@ import pathlib
 import typing as t
 
 import pytest
-from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.backup_folder import BackupSettings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._master.plan import MasterRun, master_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.advice import list_attached
 from ansible_collections.holdfast.sso.plugins.plugin_utils._reports.status import Status, format_status
@@ -34,9 +33,9 @@ def test_master_does_not_count_as_attached_to_itself() -> None:
     ids=["silent", "not confirmed", "not in the inventory"],
 )
 def test_refusal_advises_a_promotion_only_if_nobody_is_attached(run: dict[str, t.Any], state: str) -> None:
-    usual = {"purpose": "site", "environment": "e", "asked": "m2", "servers": HOSTS, "play_hosts": HOSTS, "remaining_hosts": HOSTS, "first_master": "m1"}
+    usual = {"purpose": "site", "asked": "m2", "servers": HOSTS, "play_hosts": HOSTS, "remaining_hosts": HOSTS, "first_master": "m1"}
     found = {"environment": {"master": "m1", "current_key_id": "k1", "master_confirmed_seconds": 20}, "secret": None}
-    (error,) = master_errors(MasterRun(**usual | run, attached=list_attached(infos=answers(state))), found, BackupSettings("passphrase"))
+    (error,) = master_errors(MasterRun(**usual | run, attached=list_attached(infos=answers(state))), found)
     assert ("promote_master" in error) == (state == "detached")
 
 

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import itertools
-import pathlib
 import typing as t
 
 import pytest
@@ -96,14 +95,10 @@ def test_step_waits_for_the_event_listener(to: str, is_refused: bool) -> None:
     assert ca_step_errors(to, groups, SERVER_INFOS, {}, programs_trust=True) == []
 
 
-def test_servers_keep_the_old_ca_until_the_programs_trust_the_new_one(tmp_path: pathlib.Path) -> None:
-    """A program's folder may be moved away, and its copy may be missing."""
-    folders = {"pki_dir": f"{tmp_path}/pki", "program_dir": f"{tmp_path}/programs"}
-    assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, **folders) == []
-    for path in map(tmp_path.joinpath, ("pki/issued/programs/alice.example.com.pem", "programs/billing/client.pem", "pki/issued/m1.pem")):
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.touch()
-    message = only_error(ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, **folders))
+def test_servers_keep_the_old_ca_until_the_programs_trust_the_new_one() -> None:
+    programs = ["alice.example.com", "billing"]
+    assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {}) == []
+    message = only_error(ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, programs=programs))
     assert ": alice.example.com, billing. " in message and "issue_certificate.yml" in message
-    assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, programs_trust=True, **folders) == []
-    assert ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, **folders) == []
+    assert ca_step_errors("issue", GROUPS, SERVER_INFOS, {}, programs_trust=True, programs=programs) == []
+    assert ca_step_errors("trust", GROUPS, SERVER_INFOS, {}, programs=programs) == []

@@ -20,7 +20,7 @@ def master_says(verified_at: str | None = "today", **server: t.Any) -> dict[str,
 
 
 def judge(**changed: t.Any) -> Verdict:
-    healthy = {"tested": master_says(), "distribution": {}, "hosts": {"m1": WORKING}, "skipped_backup": [], "health": {"rc": 0, "stdout": "SSO OK"}}
+    healthy = {"tested": master_says(), "distribution": {}, "hosts": {"m1": WORKING}, "health": {"rc": 0, "stdout": "SSO OK"}}
     return judge_environment(**healthy | changed)
 
 
@@ -31,7 +31,6 @@ def test_dead_server_does_not_fail_the_run() -> None:
 @pytest.mark.parametrize(
     ("changed", "words", "is_working"),
     [
-        ({"skipped_backup": ["OLD FOLDER"]}, "no backup was made: OLD FOLDER", True),
         ({"tested": master_says(None)}, "no verified backup", True),
         ({"hosts": {"m1": WORKING | {"undelivered": {"msg": "failed"}}}}, "the deliveries of m1 have failed", True),
         ({"hosts": {"m1": WORKING | {"connected": {"server": {}, "database": {"reachable": False}}}}}, "m1 serves old values", False),
@@ -82,6 +81,6 @@ def test_copy_of_another_host_is_carried_just_before_it_is_opened() -> None:
 
 
 def test_earlier_snapshot_is_offered_only_if_the_key_is_not_the_cause() -> None:
-    assert advise_on_bad_copies(["it is cut off"], "old", "file") == "to use the one before it, add -e sso_snapshot=old"
-    assert advise_on_bad_copies(["it has another passphrase"], "old", "file").startswith("file does not open it")
-    assert advise_on_bad_copies(["set sso_backup_share_files"], "old", "file") == ""
+    assert advise_on_bad_copies(["it is cut off"], "old", ["key", "file"]) == "to use the one before it, add -e sso_snapshot=old"
+    assert advise_on_bad_copies(["it has another passphrase"], "old", ["key", "file"]).startswith("no passphrase in key, file opens it")
+    assert advise_on_bad_copies(["set sso_backup_share_files"], "old", ["key", "file"]) == ""

@@ -48,7 +48,7 @@ def test_a_dump_of_sqlite_is_recovered_to_postgresql_but_not_the_reverse(check_r
 def test_missing_files_are_named(check_recovery: CheckRecovery) -> None:
     assert "-e sso_recover_dump=FILE" in only_error(check_recovery(dump="none", kind="", mark=""))
     assert "-e sso_recover_secret=FILE" in only_error(check_recovery(secret="none"))
-    assert only_error(check_recovery(opener_fault="no identity")).startswith("no identity (the passphrase in sso_backup_passphrase_file")
+    assert only_error(check_recovery(opener_fault="no identity")).startswith("no identity (the admin key, a passphrase in sso_backup_passphrase_file")
 
 
 def test_snapshot_needs_no_dump_but_a_way_to_reach_it(check_recovery: CheckRecovery, tmp_path: pathlib.Path) -> None:

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import datetime
-import json
 import pathlib
 import typing as t
 
@@ -54,23 +53,17 @@ def report(*places: dict[str, t.Any], chain: str = "", notifies: t.Sequence[str]
 
 @pytest.fixture
 def summarize(tmp_path: pathlib.Path) -> Summarize:
-    """The control node has a CA, a passphrase and two backups. The summary shows its folder as a dot."""
-    for name in ("pki/ca.key", "backup/passphrase", "backup/1.age", "backup/2.age"):
-        (tmp_path / name).parent.mkdir(exist_ok=True)
-        (tmp_path / name).touch()
-    for name in "12":
-        (tmp_path / f"backup/{name}.age.about.json").write_text(json.dumps({"sha256": name}))
-    paths = [str(tmp_path / name) for name in ("pki", "backup", "backup/passphrase", "rclone.conf", "programs", "events")]
+    """The control node has an admin key. The summary shows its folder as a dot."""
+    (tmp_path / "admin.key").touch()
+    paths = [str(tmp_path / name) for name in ("admin.key", "backup", "rclone.conf", "programs", "events")]
     return lambda reports, **options: summarize_site(SiteRun(reports, "prod", *paths, now=NOW, **options)).replace(str(tmp_path), ".")
 
 
 def test_summary_of_a_new_environment(summarize: Summarize) -> None:
     assert summarize({"m1": report()}).splitlines() == [
         "SUMMARY of environment prod",
-        "Copy from this control node to a safe place:",
-        "  the CA with its key: ./pki",
-        "  the backup of the master secret: ./backup/2.age",
-        "  the passphrase of the backup and the snapshots, apart from them: ./backup/passphrase",
+        "Keep in a safe place, with your inventory:",
+        "  the admin key, apart from the snapshots: ./admin.key",
         "Snapshots go to:",
         "  server m1: works; the newest is from 2030-01-01 10:11:12 UTC",
         "Outside these hosts: NO COPY. If they are lost together, the values are lost: set sso_snapshot_places",
@@ -121,7 +114,7 @@ def test_hosts_that_were_not_asked_limit_what_is_said(summarize: Summarize) -> N
 def test_nothing_is_claimed_without_an_answer_of_ssod(summarize: Summarize) -> None:
     text = summarize({"m1": report(problem="ssod does not run")})
     assert "Snapshots: not known" in text
-    assert "the backups of the master secret: ./backup\n" in text
+    assert "./admin.key\n" in text
 
 
 def test_check_mode_on_empty_hosts_promises_nothing(summarize: Summarize) -> None:
@@ -131,16 +124,12 @@ def test_check_mode_on_empty_hosts_promises_nothing(summarize: Summarize) -> Non
     ]
 
 
-def test_a_backup_that_is_not_on_this_control_node_is_named(summarize: Summarize) -> None:
-    assert "NOT in ./backup: run backup_secret.yml" in summarize({"m1": report(backup={"sha256": "3", "protection": "passphrase"})})
-
-
-def test_shares_take_the_place_of_the_passphrase(summarize: Summarize, tmp_path: pathlib.Path) -> None:
-    (tmp_path / "backup/shares-1").mkdir()
+def test_shares_are_among_the_files_to_keep(summarize: Summarize, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "backup/shares-1").mkdir(parents=True)
     (tmp_path / "backup/shares-1/ann.age").touch()
     text = summarize({"m1": report(backup={"sha256": "2", "protection": "recipients"})})
     assert "./backup/shares-1" in text
-    assert "passphrase" not in text
+    assert "shares" not in summarize({"m1": report()})
 
 
 def test_each_receiver_is_named_once(summarize: Summarize) -> None:

@@ -14,6 +14,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 import pytest
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import records
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._store import password as _password
 from ansible_collections.holdfast.sso.tests.unit.plugins.plugin_utils._pki.test_ca import signing_request
@@ -93,27 +94,23 @@ def test_a_client_that_may_read_the_application_must_answer() -> None:
 
 
 @pytest.mark.parametrize(
-    ("copies", "program_files", "absent", "programs"),
+    ("of_hosts", "of_programs", "absent", "programs"),
     [
-        ("m1 web1 web3", "issued/programs/alice.pem", ["web3"], ["alice"]),
-        ("m1 web1", "programs/alice/client.pem", ["web3"], ["alice"]),
-        ("m1 web1 web3", "programs/web3/client.pem", ["web3", "alice"], []),
+        ("m1 web1 web3", "alice", ["web3"], ["alice"]),
+        ("m1 web1", "alice", ["web3"], ["alice"]),
+        ("m1 web1 web3", "web3", ["web3", "alice"], []),
         ("", "", ["web3", "alice"], []),
     ],
 )
-def test_host_with_the_right_counts_whatever_the_inventory_has(tmp_path: Path, copies: str, program_files: str, absent: list[str], programs: list[str]) -> None:
-    (tmp_path / "issued").mkdir()
-    for path in map(tmp_path.joinpath, program_files.split()):
-        path.parent.mkdir(parents=True)
-        path.touch()
-    for name in copies.split():
-        key, now = ca.generate_private_key_pem(), datetime.datetime.now(datetime.UTC)
-        authority = ca.load_ca(ca.create_ca_certificate(key, "e", 100, now), key)
-        certificate = ca.issue_certificate(authority, signing_request(), ca.client_host_spec(name, None), now)
-        (tmp_path / f"issued/{name}.pem").write_text(ca.certificate_to_pem(certificate))
+def test_host_with_the_right_counts_whatever_the_inventory_has(of_hosts: str, of_programs: str, absent: list[str], programs: list[str]) -> None:
+    key, now, recorded = ca.generate_private_key_pem(), datetime.datetime.now(datetime.UTC), dict[str, str]()
+    authority = ca.load_ca(ca.create_ca_certificate(key, "e", 100, now), key)
+    for kind, names in {records.HOST: of_hosts, records.PROGRAM: of_programs}.items():
+        for name in names.split():
+            recorded |= records.make_record(kind, ca.issue_certificate(authority, signing_request(), ca.client_host_spec(name, None), now))
     groups = {"sso_servers": ["m1"], "sso_clients": ["Web1", "web2"], "all": ["m1", "Web1", "web2"]}
     principals = ["group:a", *(f"certificate:{each}" for each in ("web1", "web3", "alice"))]
-    readers = _password.find_readers(groups=groups, readers=principals, pki_dir=str(tmp_path), program_dir=f"{tmp_path}/programs")
+    readers = _password.find_readers(groups=groups, readers=principals, recorded=recorded)
     assert readers == {"hosts": ["Web1"], "absent": absent, "programs": programs}
     assert [each.split()[0] for each in _password.judge_readers(readers=readers, has_accounts=True, accepted=[])["errors"][:-1]] == absent
     for has_accounts, accepted in ((True, absent), (False, [])):
@@ -142,15 +139,6 @@ def test_stopped_deliveries_stop_a_change_and_fail_it_afterwards() -> None:
     for entry, accepted in (("a/db", ["web1"]), ("b/db", [])):
         assert _password.stopped_service_errors(results=results, entry=entry, accepted=accepted) == []
     assert _password.judge_deliveries(results=results, entry="a/db", version=2)["errors"]
-
-
-def test_every_certificate_may_be_a_hosts_if_the_ca_belongs_to_another_user(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def refuse(_directory: str) -> t.NoReturn:
-        raise PermissionError
-
-    monkeypatch.setattr(_password, "read_issued", refuse)  # root could read any directory
-    readers = _password.find_readers(groups={"all": []}, readers=["certificate:alice"], pki_dir=str(tmp_path), program_dir=str(tmp_path))
-    assert readers == {"hosts": [], "absent": ["alice"], "programs": []}
 
 
 def test_only_a_refusal_stops_a_change_before_the_target() -> None:

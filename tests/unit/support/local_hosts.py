@@ -1,0 +1,32 @@
+# Copyright: (c) 2026, Holdfast maintainers
+# GNU General Public License v3.0+ (see https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Hosts for real runs of Ansible that are directories of this machine.
+
+The actions give their scripts to `sh`. Each host has its own, which moves /etc/ssod and the lease into the host's directory. Without it,
+a server with a local connection would write to this machine's /etc and /run.
+"""
+
+import pathlib
+import sys
+import typing as t
+
+LOGIN_SHELL = """#!/bin/sh
+PATH={root}/bin:$PATH exec /bin/sh "$@"
+"""
+SH = """#!/bin/bash
+[ $# = 0 ] || exec /bin/sh "$@"
+set -o pipefail
+sed -E 's#([ <>])(/etc/ssod|/etc/postgresql|/run/holdfast-lease)#\\1{root}\\2#g' | /bin/sh | sed 's#^==> {root}#==> #'
+"""
+
+
+def make_host(root: pathlib.Path) -> dict[str, t.Any]:
+    """Return the host's variables."""
+    for name in ("bin", "run", "etc/ssod/tls"):
+        (root / name).mkdir(parents=True, exist_ok=True)
+    for name, text in {"bin/login": LOGIN_SHELL, "bin/sh": SH}.items():
+        (root / name).write_text(text.format(root=root))
+        (root / name).chmod(0o755)
+    return {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "ansible_become": False, "ansible_shell_executable": f"{root}/bin/login"}
