@@ -22,11 +22,14 @@ sed -E 's#([ <>])(/etc/ssod|/etc/postgresql|/run/holdfast-lease)#\\1{root}\\2#g'
 """
 
 
-def make_host(root: pathlib.Path) -> dict[str, t.Any]:
-    """Return the host's variables."""
-    for name in ("bin", "run", "etc/ssod/tls"):
+def make_host(root: pathlib.Path, directory: t.Mapping[str, str] | None = None) -> dict[str, t.Any]:
+    """Return the host's variables. `directory` has the files of /etc/ssod/admin."""
+    for name in ("bin", "run", "etc/ssod/tls", "etc/ssod/admin"):
         (root / name).mkdir(parents=True, exist_ok=True)
     for name, text in {"bin/login": LOGIN_SHELL, "bin/sh": SH}.items():
         (root / name).write_text(text.format(root=root))
         (root / name).chmod(0o755)
-    return {"ansible_connection": "local", "ansible_python_interpreter": sys.executable, "ansible_become": False, "ansible_shell_executable": f"{root}/bin/login"}
+    for name, text in (directory or {}).items():
+        (root / "etc/ssod/admin" / name).write_text(text)
+    connection = {"ansible_connection": "local", "ansible_shell_executable": f"{root}/bin/login"}
+    return connection | {"ansible_python_interpreter": sys.executable, "ansible_become": False}

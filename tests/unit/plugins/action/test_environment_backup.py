@@ -12,10 +12,15 @@ import json
 import pathlib
 import subprocess
 import sys
+import types
 import typing as t
 
 import pytest
+from ansible_collections.holdfast.sso.plugins.action import environment_backup
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.directory import parse_export
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFiles
 from ansible_collections.holdfast.sso.plugins.plugin_utils._recovery.environment_backup import choose_dump_host, dump_errors, next_dump_name
+from ansible_collections.holdfast.sso.tests.unit.support.admin_world import World
 
 SHA256 = hashlib.sha256(b"dump").hexdigest()
 PROOF = {
@@ -38,16 +43,28 @@ def run(directory: pathlib.Path, options: dict[str, t.Any], *arguments: str) -> 
     return subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False).stdout
 
 
-def keep(directory: pathlib.Path, content: str, proof: dict[str, t.Any]) -> str:
+def write_pair(directory: pathlib.Path, content: str, proof: dict[str, t.Any]) -> dict[str, t.Any]:
+    """Return the options that keep it."""
     (directory / "now.part").mkdir()
     for name, text in {"now.part/database.sqlite": content, "b.age": "backup", "b.age.about.json": "{}"}.items():
         (directory / name).write_text(text)
     dump = {"file": "database.sqlite", "host": "m1", "made_at": "2026-12-28T01:00:00Z", "sha256": SHA256}
     secret = {"path": str(directory / "b.age"), "sha256": "ab", "protection": "passphrase"}
-    return run(
-        directory,
-        {"act": "keep", "directory": "now.part", "environment": "production", "dump": dump, "secret": secret, "proof": proof},
-    )
+    return {"act": "keep", "directory": "now.part", "environment": "production", "dump": dump, "secret": secret, "proof": proof}
+
+
+def keep(directory: pathlib.Path, content: str, proof: dict[str, t.Any]) -> str:
+    return run(directory, write_pair(directory, content, proof))
+
+
+def test_a_dump_has_the_state_and_the_records(running: World, tmp_path: pathlib.Path) -> None:
+    running.bob.begin("backup_environment")
+    action: t.Any = object.__new__(environment_backup.ActionModule)
+    action._task = types.SimpleNamespace(check_mode=False)
+    options = write_pair(tmp_path, "dump", {"proof": PROOF}) | {"engine": "sqlite", "directory": f"{tmp_path}/now.part"}
+    action.execute(options, ControlNodeFiles(running.bob.vault))
+    expected = {name: text for name, text in running.hosts["m1"].directory.items() if name == "state" or name.endswith(".pem")}
+    assert parse_export((tmp_path / "now/admin.json").read_bytes()) == expected
 
 
 def test_the_primary_makes_the_dump() -> None:

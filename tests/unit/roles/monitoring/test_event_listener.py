@@ -15,17 +15,20 @@ import sys
 
 import pytest
 import yaml
+from ansible_collections.holdfast.sso.tests.unit.support.admin_world import World
+from ansible_collections.holdfast.sso.tests.unit.support.local_hosts import make_host
 from cryptography import x509
 
 
 @pytest.mark.needs("root")
-def test_the_certificate_of_the_listener_has_its_address(tmp_path: pathlib.Path) -> None:
+def test_the_certificate_of_the_listener_has_its_address(tmp_path: pathlib.Path, running: World) -> None:
+    server = make_host(tmp_path / "m1", running.hosts["m1"].directory)
     host = {"sso_event_address": "192.0.2.5", "sso_certificate_names": "events.example.com"}
-    (tmp_path / "hosts.json").write_text(json.dumps({"sso_event_listener": {"hosts": {"control": host}}}))
+    (tmp_path / "hosts.json").write_text(json.dumps({"sso_event_listener": {"hosts": {"control": host}}, "sso_servers": {"hosts": {"m1": server}}}))
     include = {"ansible.builtin.include_role": {"name": "holdfast.sso.monitoring", "tasks_from": "listener"}}
     local = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
-    (tmp_path / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "vars": local, "tasks": [include]}]))
-    variables = {"sso_control_dir": str(tmp_path), "sso_event_directory": f"{tmp_path}/events", "sso_event_user": getpass.getuser()}
+    (tmp_path / "play.json").write_text(json.dumps([{"hosts": "control", "gather_facts": False, "vars": local, "tasks": [include]}]))
+    variables = {"sso_control_dir": str(running.bob.folder), "sso_event_directory": f"{tmp_path}/events", "sso_event_user": getpass.getuser()}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "-e", json.dumps(variables)]
     done = subprocess.run(command, cwd=tmp_path, env=os.environ | {"HOME": str(tmp_path)}, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout

@@ -23,10 +23,7 @@ VAULT = VaultLib([("default", VaultSecret(b"a password"))])
 def test_a_program_gets_a_certificate_with_an_encrypted_admin_key(running: World) -> None:
     bob, m1 = running.bob, running.root / "m1"
     key, ca_key = bob.key, running.alice.state.issuer.key
-    host = make_host(m1) | {"ansible_host": "192.0.2.1", "sso_address": "{{ ansible_facts.eth1.ipv4.address }}:7443"}
-    (m1 / "etc/ssod/admin").mkdir()
-    (m1 / "etc/ssod/admin/state").write_text(running.hosts["m1"].directory["state"])
-    (m1 / "etc/ssod/admin" / next(name for name in running.hosts["m1"].directory if name.startswith("stored-"))).touch()
+    host = make_host(m1, running.hosts["m1"].directory) | {"ansible_host": "192.0.2.1", "sso_address": "{{ ansible_facts.eth1.ipv4.address }}:7443"}
     bob.write("admin.key", VAULT.encrypt(bob.key_file.read_bytes()))
     bob.write("password", "a password")
     bob.write("hosts.json", json.dumps({"sso_servers": {"hosts": {"m1": host}}}))
