@@ -54,9 +54,12 @@ class Oracle:
     def has_newest_key(self, laptop: Laptop) -> bool:
         return self.settled is None or max([self.settled, *self._held], key=lambda each: each.number).key in self.read_keys(laptop)
 
-    def has_only_old_keys(self, laptop: Laptop) -> bool:
-        usable = {each.key for each in (self.settled, *self._held) if each and self.settled and each.number >= self.settled.number}
-        return bool(usable) and usable.isdisjoint(self.read_keys(laptop))
+    def must_refuse(self, laptop: Laptop) -> bool:
+        """Whether the laptop lacks the key of the settled state, or of a newer one on a server that is on."""
+        if self.settled is None:
+            return False
+        shown = [self._open(host.directory["state"]) for host in self.world.servers.values() if host.is_on and host.trusted and "state" in host.directory]
+        return max([self.settled, *shown], key=lambda each: each.number).key not in self.read_keys(laptop)
 
     def check_write(self, kind: str, name: str) -> None:
         self.check_files()

@@ -33,10 +33,13 @@ class Place:
             (path / name).symlink_to(f"machines/{name}/etc/ssod/tls")
 
     def run(self, *options: str, entry_point: str = "main", code: int = 0, then: t.Sequence[object] = (), **variables: t.Any) -> str:
-        shared = {"sso_certificate_python": sys.executable, "sso_control_dir": f"{self.path}/control", "sso_certificate_group": "root", **variables}
+        shared = {"sso_certificate_python": sys.executable, "sso_control_dir": f"{self.path}/control", "sso_certificate_group": "root"}
+        # Only the certificate of ssod or of PostgreSQL begins an environment. With the list of revoked certificates, it is PostgreSQL's.
+        shared |= {"sso_certificate_takes_crl": "sso_certificate_source" not in variables, **variables}
         (self.path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": self.hosts, "vars": shared}}))
-        role = {"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": entry_point, "rolespec_validate": False}}
-        play = {"hosts": list(HOSTS), "gather_facts": False, "strategy": "free" if entry_point == "main" else "linear", "tasks": [role, *then]}
+        entry_points = ["control_node", entry_point] if entry_point.startswith("rollover") else [entry_point]
+        roles = [{"ansible.builtin.import_role": {"name": "holdfast.sso.pki", "tasks_from": each, "rolespec_validate": False}} for each in entry_points]
+        play = {"hosts": list(HOSTS), "gather_facts": False, "strategy": "free" if entry_point == "main" else "linear", "tasks": [*roles, *then]}
         (self.path / "play.json").write_text(json.dumps([play]))
         command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "play.json", "--diff", "-vvv", *options]
         environment = os.environ | {"HOLDFAST_RUNNER": "false", "HOME": f"{self.path}/home"}
@@ -108,14 +111,14 @@ def test_new_host_gets_no_new_ca_beside_a_server_that_has_one(place: Place) -> N
 
 def test_postgresql_keeps_a_name_while_a_server_is_silent(place: Place) -> None:
     """No resolver is asked for a name with an empty label."""
-    place.run("--limit", "m1", sso_certificate_takes_crl=True, sso_certificate_names=["old..name"])
+    place.run("--limit", "m1", sso_certificate_names=["old..name"])
     silent = {"ansible_connection": "ssh", "ansible_ssh_executable": str(place.path / "ssh")}
     (place.path / "ssh").write_text("#!/bin/sh\nexit 255\n")
     (place.path / "ssh").chmod(0o755)
     kept = []
     for others in ({"down": silent}, {}):
         place.hosts = {name: place.hosts[name] for name in HOSTS} | others
-        place.run("--limit", "m1", sso_certificate_takes_crl=True, _sso_renewal={"service": "postgresql", "reload": ["{{ not_known_yet }}"]})
+        place.run("--limit", "m1", _sso_renewal={"service": "postgresql", "reload": ["{{ not_known_yet }}"]})
         kept.append(ca.has_dns_name(load_certificates((place.path / "m1/server.pem").read_bytes())[0], "old..name"))
     assert kept == [True, False]
 

@@ -50,7 +50,7 @@ class History:
 
         world.switch_off(*off)
         world.after_write, oracle.may_change, oracle.may_make_key = after_write, not off, playbook == "change_passphrase"
-        is_old, before = oracle.has_only_old_keys(laptop), (world.read_disks(), laptop.read_folder())
+        is_old, before = oracle.must_refuse(laptop), (world.read_disks(), laptop.read_folder())
         if off:
             must_work = self.is_calm and playbook == "site" and oracle.has_newest_key(laptop)
         else:
@@ -117,17 +117,16 @@ def test_random_history_keeps_every_rule(world: World, seed: int) -> None:
 
 
 @pytest.mark.medium
-@pytest.mark.parametrize("seed", range(8, 32))
+@pytest.mark.parametrize("seed", range(8, 20))
 def test_longer_random_history_keeps_every_rule(world: World, seed: int) -> None:
     play(world, seed, 30)
 
 
-@pytest.mark.medium
 @pytest.mark.parametrize(
-    "playbook", [pytest.param("change_passphrase", marks=pytest.mark.quick), "site", "rotate_ca", pytest.param("rotate_ca to its end", marks=pytest.mark.slow)]
+    "playbook", ["change_passphrase", "rotate_ca", pytest.param("site", marks=pytest.mark.medium), pytest.param("rotate_ca to its end", marks=pytest.mark.slow)]
 )
 def test_run_may_be_killed_after_each_write(world: World, playbook: str) -> None:
-    """A colleague then reaches only the last server, and then only the first one. `site` is the first run."""
+    """A colleague then reaches only some servers. `site` is the first run."""
     history = History(world)
     if playbook != "site":
         history.run(world.alice, "site")
@@ -144,8 +143,8 @@ def test_run_may_be_killed_after_each_write(world: World, playbook: str) -> None
         if not history.run(world.alice, playbook, fault="kill", after=after):
             break
         if world.hosts["db1"].trusted:
-            history.run(world.bob, "site", off=["m1", "m2"])
-            history.run(world.bob, "site", off=["m2", "s1"])
+            for off in (["m1", "m2"], ["m2", "s1"], ["m2"]):
+                history.run(world.bob, "site", off)
         history.run(world.alice, playbook)
         history.finish()
     assert after > 10

@@ -134,7 +134,7 @@ def test_old_disk_image_gets_the_present_state_and_lets_no_old_key_in(running: W
     running.hosts["m1"].directory = image
     assert_refused(running.bob, "m2 has a newer state, which this admin key does not open")
     running.alice.site()
-    assert running.hosts["m1"].directory == running.hosts["m1"].directory | running.hosts["m2"].directory
+    assert running.hosts["m1"].directory.items() >= running.hosts["m2"].directory.items()
 
 
 def test_number_that_a_server_invents_does_not_make_the_next_state_unreadable(running: World) -> None:
@@ -224,7 +224,8 @@ def test_second_environment_of_the_same_name_shares_nothing(running: World) -> N
     running.bob.key_file.unlink()
     running.bob.site()
     second = running.bob.key
-    assert {first.environment, first.key, first.passphrase, trusted}.isdisjoint({second.environment, second.key, second.passphrase, running.hosts["m1"].trusted})
+    assert {first.environment, first.key, first.passphrase}.isdisjoint({second.environment, second.key, second.passphrase})
+    assert running.hosts["m1"].trusted != trusted
     assert_refused(running.alice, "is the admin key of another environment")
 
 

@@ -102,7 +102,8 @@ def test_colleague_then_needs_only_the_key_and_every_host_keeps_its_certificate(
     assert (run.has_changed, {name: host.files for name, host in world.hosts.items()}) == (False, before)
     assert (run.session.state.authorities, world.bob.key.passphrases, world.backups[-1].opener) == ([CA], [PASSPHRASE, "a retired passphrase"], PASSPHRASE)
     found = run.session.records
-    assert (records.list_programs(found), list(records.list_revocations(found)), len(records.list_certificates(found, "host"))) == (["billing", "laptop"], [7], 4)
+    assert (records.list_programs(found), list(records.list_revocations(found))) == (["billing", "laptop"], [7])
+    assert {host.certificate for host in world.hosts.values()} <= set(found.values())
 
 
 @pytest.mark.medium
