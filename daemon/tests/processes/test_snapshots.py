@@ -237,6 +237,26 @@ def test_passphrase_alone_opens_a_snapshot_and_age_opens_it_as_documented(fleet:
     )  # with it, one could forge a snapshot
 
 
+def test_each_change_of_the_admin_directory_is_saved_without_waiting_for_the_interval(fleet: FleetFactory, tmp_path: Path) -> None:
+    master = fleet("m1", prepare=with_snapshots("interval = 86400"))["m1"]
+    create(master)
+    states: dict[str, str] = {}
+
+    def read_saved_state() -> str:
+        if (name := places_of(master)["server m1"]["snapshot"]) not in states:
+            unpack(master.root / "snapshots" / name, output := tmp_path / f"unpacked-{len(states)}")
+            states[name] = (
+                json.loads((output / "admin.json").read_bytes())["files"].get("state") if any(output.glob("admin.json")) else ""
+            )
+        return states[name]
+
+    (admin := master.root / "admin").mkdir()
+    for state in ("first", "second"):
+        (tmp_path / "state").write_text(state)
+        (tmp_path / "state").replace(admin / "state")  # as the playbooks do
+        wait_for(lambda state=state: read_saved_state() == state, f"a snapshot has the {state} state", NEXT_SNAPSHOT)
+
+
 def test_server_warns_while_its_key_is_from_an_earlier_backup_of_a_playbook(fleet: FleetFactory) -> None:
     servers = fleet("m1", "m2", prepare=with_snapshots())
     master, standby = servers["m1"], servers["m2"]

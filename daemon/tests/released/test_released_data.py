@@ -291,6 +291,7 @@ def test_a_snapshot_can_be_unpacked(with_snapshots: ReleasedEnvironment, tmp_pat
     with create_engine(f"sqlite:///{output}/database.sqlite", poolclass=NullPool).connect() as connection:
         configs = connection.execute(text("SELECT application || '/' || name FROM config")).scalars().all()
     assert set(configs) == with_snapshots.contents["configs"].keys()
+    assert not (output / "admin.json").exists()
 
 
 def test_an_export_comes_back_into_an_empty_environment(unshared: ReleasedEnvironment) -> None:

@@ -233,3 +233,33 @@ def test_line_that_does_not_end_is_damage(is_after_the_end: bool, length: int, m
     text = b"".join(msgspec.json.encode(line) + b"\n" for line in lines) + b"x" * length
     with pytest.raises(BackupDamaged, match="a line that does not end"):
         read_content(BytesIO(pyrage.encrypt(zstandard.compress(text), [IDENTITY.to_public()])), about, IDENTITY, lambda _: None)
+
+
+def test_snapshot_has_the_admin_directory_without_the_backup(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        _, keyring = await master_with_value(world)
+
+        async def unpack_new_snapshot(output: Path) -> Path:
+            job = Unpack(str(file_of(make(world, keyring))), str(output), BackupDecryptionKey(identity=str(IDENTITY)))
+            await asyncio.to_thread(unpack_snapshot, job)
+            return output / "admin.json"
+
+        assert not (await unpack_new_snapshot(world.root / "without")).exists()
+        wanted = {"state": "a header\nciphertext\n", "host-1.pem": "a certificate\n", "stored-1": ""}
+        (world.root / "admin/.new").mkdir(parents=True)
+        for name, text in (wanted | {"backup": "pruned secrets", ".new/state": "half written", ".hidden": ""}).items():
+            (world.root / "admin" / name).write_text(text)
+        export = await unpack_new_snapshot(world.root / "with")
+        assert json.loads(export.read_bytes()) == {"format": "holdfast admin directory 1", "files": wanted}
+
+    run(scenario)
+
+
+def test_admin_directory_that_cannot_be_read_fails_the_snapshot(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        _, keyring = await master_with_value(world)
+        (world.root / "admin").touch()  # root could read any directory
+        with pytest.raises(SnapshotFailed, match="admin cannot be read"):
+            make(world, keyring)
+
+    run(scenario)
