@@ -9,7 +9,7 @@ import pytest
 from pgbouncer import running_pgbouncer
 from pki import Authority
 from postgres import Postgres, running_postgres
-from sqlalchemy import select, text
+from sqlalchemy import func, select, text
 from waiting import wait_for
 
 from ssod.db.change_listener import open_change_listener
@@ -38,9 +38,9 @@ def open_pooled(cluster: Postgres, authority: Authority) -> Iterator[Opener]:
     ca = authority.write(cluster.directory / "ca.pem")
     with ExitStack() as stack:
 
-        def start(*, no_timeouts: bool = False, **settings: object) -> Database:
+        def start(*, no_timeouts: bool = False, query: str = "", **settings: object) -> Database:
             port = stack.enter_context(running_pgbouncer(cluster, **settings))
-            url = f"postgresql+psycopg://ssod@127.0.0.1:{port}/postgres?sslmode=verify-full&sslrootcert={ca}"
+            url = f"postgresql+psycopg://ssod@127.0.0.1:{port}/postgres?sslmode=verify-full&sslrootcert={ca}{query}"
             database = Database(create_database_engine(url, no_timeouts=no_timeouts))
             stack.callback(database.dispose)
             return database
@@ -78,6 +78,37 @@ def test_database_that_was_read_only_when_pgbouncer_started_is_seen_as_writable(
     database.replace_connections()
     database.fetch_all(select(1))
     assert not database.read_only
+
+
+def reconnect(cluster: Postgres, database: Database) -> None:
+    """End the sessions of PgBouncer, so that the next one has the present settings of the role."""
+    database.replace_connections()
+    others = "FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()"
+    cluster.execute(f"SELECT pg_terminate_backend(pid, 60000) {others}")
+
+
+def test_database_that_has_become_read_only_takes_no_write(cluster: Postgres, open_pooled: Opener) -> None:
+    database = open_pooled()
+    database.fetch_all(select(1))
+    cluster.execute("ALTER ROLE ssod SET default_transaction_read_only = on")
+    reconnect(cluster, database)
+    with pytest.raises(DatabaseUnavailable, match="read-only"), database.transaction() as connection:
+        connection.execute(text("CREATE TABLE written ()"))
+
+
+def test_session_has_the_present_schema_of_the_role(cluster: Postgres, open_pooled: Opener) -> None:
+    """PostgreSQL 18 tells PgBouncer 1.26 the search_path of the first login."""
+    database = open_pooled()
+    assert database.fetch_all(select(func.current_schema())) == [("public",)]
+    cluster.execute("CREATE SCHEMA staging; ALTER ROLE ssod SET search_path = staging")
+    reconnect(cluster, database)
+    assert database.fetch_all(select(func.current_schema())) == [("staging",)]
+
+
+def test_session_has_the_schema_that_the_url_names(cluster: Postgres, open_pooled: Opener) -> None:
+    cluster.execute("CREATE SCHEMA staging; CREATE SCHEMA production; ALTER ROLE ssod SET search_path = production")
+    database = open_pooled(query="&options=-csearch_path%3Dstaging")
+    assert database.fetch_all(select(func.current_schema())) == [("staging",)]
 
 
 def test_transaction_mode_is_refused_at_the_second_connection(open_pooled: Opener) -> None:

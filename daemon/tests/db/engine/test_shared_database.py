@@ -20,7 +20,6 @@ from ssod.db.change_listener import PostgresChangeListener
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Database
 from ssod.db.engine import create_database_engine
-from ssod.db.engine.search_path import AmbiguousSchema, select_postgres_schema
 from ssod.db.migrations import is_pending, migrate, upgrade, upgrade_in_transaction
 from ssod.errors import DatabaseSchemaRefused, DatabaseUnavailable
 
@@ -158,15 +157,6 @@ def test_restored_copy_needs_a_search_path_only_with_several_environments(shared
     migrate(shared.url("staging"))
     with pytest.raises(DatabaseUnavailable, match="production, staging"):
         schema_in_use(shared.url(), restored=True)
-
-
-def test_search_path_that_a_pooler_drops_is_refused(shared: SharedDatabase) -> None:
-    """As behind PgBouncer, the session does not have the options of the URL."""
-    with shared.session() as session, pytest.raises(AmbiguousSchema, match="set it for the role"):
-        select_postgres_schema(session, "-c search_path=staging", restored=False)
-    shared.execute(f"ALTER DATABASE {shared.name} SET search_path = staging")
-    with shared.session() as session:
-        assert select_postgres_schema(session, "-c search_path=staging", restored=False) == "staging"
 
 
 def test_migrations_of_another_program_are_left_alone(shared: SharedDatabase) -> None:

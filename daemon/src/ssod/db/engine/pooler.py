@@ -30,8 +30,8 @@ class SharedSession(Exception):
 
 
 def set_up_pooled_session(connection: Any, timeouts: dict[str, int]) -> None:
-    """Set the time limits, because a pooler ignores the `options` of the login. Raises SharedSession if the session has lost the
-    mark that db/engine has just set. The connection must be in autocommit mode.
+    """Set the time limits, because a pooler ignores the `options` of the login, and undo the pooler's own settings. Raises
+    SharedSession if the session has lost the mark that db/engine has just set. The connection must be in autocommit mode.
     """
     mark, read_only, _unused = connection.execute(_POOLED_SETUP_SQL, [json.dumps(timeouts)]).fetchone()
     if not mark:
@@ -40,7 +40,8 @@ def set_up_pooled_session(connection: Any, timeouts: dict[str, int]) -> None:
     if announced not in (None, read_only):
         # The pooler has announced an old value. PostgreSQL announces the present one after a change.
         connection.execute("SELECT set_config('default_transaction_read_only', %s, false)", [announced])
-        connection.execute("RESET default_transaction_read_only")
+    # PgBouncer 1.26 sets both to the values of its pool's first login. They may be outdated, and would hide each later change.
+    connection.execute("RESET default_transaction_read_only; RESET search_path")
 
 
 def require_notifications(listener: Any, engine: Engine) -> None:

@@ -64,11 +64,11 @@ def select_postgres_schema(connection: Any, options: str, *, restored: bool) -> 
 
     `options` is the parameter of the URL. A `restored` copy needs no search_path if it has only one environment.
     """
+    requested = [re.sub(r"\\(.)", r"\1", each) for each in _SEARCH_PATH_OPTION_PATTERN.findall(options)]
+    if requested:  # a pooler may have dropped it
+        connection.execute("SELECT set_config('search_path', %s, false)", [requested[-1]])
     path, source, role, usable, environments = connection.execute(_SEARCH_PATH_QUERY).fetchone()
     session = _SearchPathInfo(path, source, role, usable, [_EnvironmentSchema(*each) for each in environments])
-    requested = [re.sub(r"\\(.)", r"\1", each) for each in _SEARCH_PATH_OPTION_PATTERN.findall(options)]
-    if requested and session.schemas_in_path(requested[-1]) != session.schemas_in_path(path):
-        raise AmbiguousSchema("a connection pooler ignores the search_path in the URL: set it for the role instead")
     schema = _schema_from_url(session) if requested or source == "client" else _schema_from_pg_settings(session, restored)
     connection.execute("SELECT set_config('search_path', quote_ident(%s), false)", [schema])
     return schema
