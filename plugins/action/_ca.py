@@ -18,7 +18,7 @@ import datetime
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import certificate_expiry, first_dns_name
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import authorities, records
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.ownership import certificate_fingerprint
-from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import Session, edit_session, refuse
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import Session, edit_session, read_session, refuse
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import State
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.host_action import DecidingAction, Result
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.pki_action import PkiAction
@@ -33,6 +33,7 @@ class ActionModule(DecidingAction, PkiAction):
 
     def act(self, options: Result) -> Result:
         self._variables: Result = {}
+        refuse([] if read_session(self.files).has_key else ["this run has not read the environment's state: run control_node.yml first, in the same command"])
         is_made = options["act"] == "make" and self.complete_state()
         with edit_session(self.files) as session:
             work = {"revoke": self._revoke, "step": self._step, "end": self._end, "report": self._report}.get(options["act"])

@@ -18,6 +18,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.backup_record 
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.protection import INCIDENT_PLAYBOOKS, Wanted, choose_protection
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import Refused, Session, describe_file, refuse
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import (
+    MAX_CLAIMED_NUMBER,
     Authority,
     State,
     choose_state,
@@ -156,7 +157,7 @@ class Admission:
         session, request = self.session, self.request
         # A first run that was interrupted before its first certificate has left states that count for nothing.
         copies = {name: each for name, each in self.copies.items() if name in self.certified}
-        session.number = max(session.number, highest_number(self.copies.values()))
+        session.number = max(session.number, min(highest_number(self.copies.values()), MAX_CLAIMED_NUMBER))
         for candidate in filter(None, (read_key(session.files, name_next_key(request.places.key_file)), key)):
             if chosen := choose_state(self.copies, candidate):
                 refuse(conflict_errors(copies, candidate, chosen))
@@ -179,7 +180,7 @@ class Admission:
         """A change that is not marked as stored was interrupted. Nobody has used it, and some servers may lack it."""
         session = self.session
         session.sealed, session.key, session.has_next_key = sealed, key, is_next
-        session.number = highest_number([sealed, *self.copies.values()])
+        session.number = highest_number([sealed])
         is_finished = not is_next and any(name_mark(sealed) in files for files in self.directories.values())
         session.required = [] if is_finished else list(session.stored)
         if not is_finished and self.certified and session.playbook not in INCIDENT_PLAYBOOKS:
@@ -224,11 +225,19 @@ class Admission:
             self._refuse_used_folder(f"{places.key_file} is the admin key of an existing one")
         path = f"{places.backup_dir}/{directory.EXPORT}"
         export = directory.parse_export(session.files.read(path)) if session.files.exists(path) else {}
+        if silent := [name for name in session.servers if name not in session.stored and not self.request.servers_are_lost]:
+            # This key and its copy of the state may both be old.
+            raise Refused(
+                [
+                    f"no server that answers has the state of {places.key_file}",
+                    *(f"{name}: {session.silent.get(name, 'it was not asked')}" for name in silent),
+                    "next: bring one of them back. If they are lost for good, add -e sso_servers_are_lost=true",
+                ]
+            )
         if not (sealed := choose_state({path: export.get(directory.STATE, "")}, key)) or not self._may_have_been_replaced():
             raise Refused(
                 [
                     f"no server that answers has the state of {places.key_file}",
-                    *(f"{name}: {reason}" for name, reason in session.silent.items()),
                     f"if the key belongs to another environment, {environment_id.OWN_FOLDER}",
                     f"if all servers are lost, run recover.yml. If the database has survived, put the newest snapshot's admin.json at {path}",
                 ]

@@ -91,7 +91,10 @@ def find_history(texts: t.Iterable[str]) -> Document:
     for text in texts:
         with contextlib.suppress(ValueError, LookupError, TypeError):
             document = json.loads(text)
-            periods = [{name: each[name] for name in ("recipients", "check", "backups")} for each in document["periods"]]
+            periods = [
+                {"recipients": list(map(str, each["recipients"])), "check": str(each["check"]), "backups": list(each["backups"])}
+                for each in document["periods"]
+            ]
             histories.append({"environment_id": document["environment_id"], "periods": periods})
     return max(histories, key=lambda history: sum(len(each["backups"]) for each in history["periods"]))
 

@@ -13,7 +13,7 @@ from ansible_collections.holdfast.sso.plugins.plugin_utils._admin import directo
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.admission import protect_as_wanted, takeover_errors
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.protection import Wanted
 from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.session import Refused, Session, refuse
-from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import State, choose_state, highest_number, open_state, parse_header
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import MAX_CLAIMED_NUMBER, State, choose_state, highest_number, open_state, parse_header
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.admin_key import read_key
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.environment_id import GUIDE, OWN_FOLDER
 from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.job import job_errors
@@ -27,7 +27,7 @@ def recover_state(session: Session, wanted: Wanted, export_file: str, recorded_n
     paths = filter(files.exists, (export_file, f"{places.backup_dir}/{directory.EXPORT}"))
     exports = {path: directory.parse_export(files.read(path)) for path in paths}
     copies = {path: each.get(directory.STATE, "") for path, each in exports.items()}
-    session.number = max(session.number, highest_number(copies.values()))
+    session.number = max(session.number, min(highest_number(copies.values()), MAX_CLAIMED_NUMBER))
     if (key := read_key(files, places.key_file)) is None:
         is_copy = recorded_name not in ("", places.environment)
         if is_copy:

@@ -23,6 +23,8 @@ lazy from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 FORMAT = "holdfast admin state 1"
 # grep and Python both understand this pattern.
 HEADER_PATTERN = FORMAT + " ([0-9a-f]{32}) ([0-9]{1,18}) ([0-9a-f]{16})"
+# A state that does not open may claim any number. The next one must still fit the pattern.
+MAX_CLAIMED_NUMBER = 10**15
 _NONCE_BYTES = 12
 
 

@@ -141,6 +141,7 @@ class PkiAction(FolderAction):
                 authorities.complete_state(session, self.settings)
             elif is_due:
                 refuse(session.missing_server_errors() if session.sealed else session.obstacles)
+                self.files.require_encryptable(session.key_file, session.find_encrypted_file())
             return is_due
 
     def name_takers(self, session: Session, **variables: object) -> bool:
@@ -154,7 +155,7 @@ class PkiAction(FolderAction):
         with take_turn(f"server {self.host}"):
             session = read_session(self.files)
             missing = session.list_missing_files(self.host) if self.host in session.stored else {}
-            error = self._write_files(missing, session.expected_header(self.host))
+            error = self._write_files(missing, session.expected_header(self.host)) if missing else ""
             with edit_session(self.files) as session:
                 if error:
                     session.note_silent(self.host, error)

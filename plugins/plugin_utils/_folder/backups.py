@@ -11,6 +11,7 @@ import pathlib
 import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._backups.files import ABOUT_SUFFIX
+from ansible_collections.holdfast.sso.plugins.plugin_utils._folder.files import ControlNodeFileError
 
 Fields = t.Mapping[str, t.Any]
 
@@ -43,6 +44,8 @@ def read_descriptions(directories: t.Sequence[str], pattern: str, required: set[
             content = json.loads(path.read_bytes())
         except ValueError:
             continue
+        except OSError as error:
+            raise ControlNodeFileError(f"{path} cannot be read: {error.strerror}") from None
         if isinstance(content, dict) and required <= content.keys():
             found.append((str(path), content))
     return sorted(found, key=lambda each: each[1]["made_at"])

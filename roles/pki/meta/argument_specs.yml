@@ -33,7 +33,7 @@ argument_specs:
         default: false
       sso_servers_are_lost:
         description:
-          - Confirms that these empty hosts replace all servers of the admin key's environment, whose database is external.
+          - Confirms that these empty hosts replace all servers of the admin key's environment, whose database has survived.
           - They then get the state from C(admin.json) in C(sso_backup_dir).
         type: bool
         default: false

@@ -1,4 +1,10 @@
 ---
+- name: Read the environment's state, unless the playbook has done that
+  ansible.builtin.include_tasks: open.yml
+  vars:
+    _sso_needs: both
+  when: _sso_has_state is undefined
+
 # PostgreSQL needs a list for each trusted CA. SSO servers read the revoked certificates from the SSO database.
 - name: List the revoked certificates, for PostgreSQL
   holdfast.sso._ca:

@@ -128,7 +128,7 @@ argument_specs:
         type: int
         default: 5432
       sso_database_url:
-        description: SQLAlchemy URL of the database for engine C(external), without a password.
+        description: URL of the database for engine C(external), without a password.
         type: str
       sso_database_password_file:
         description: File on the managed host with the password of an external database. Group C(ssod) must be able to read it.
