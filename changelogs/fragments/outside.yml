@@ -2,5 +2,8 @@
 bugfixes:
   - ssod - behind PgBouncer 1.26, follow the database's ``default_transaction_read_only`` and ``search_path``. ``ssod`` wrote to a read-only
     database, stayed unavailable when it was writable again, or used an outdated schema.
+  - ssod - the database's URL may have every form of libpq, such as ``postgresql://USER@A:5432,B:5432/sso`` or ``host=A,B&port=5432``, and
+    ``PGPORT`` counts. ``ssoctl check`` refuses a URL with an unknown parameter, or whose ports do not match its hosts. Before you go back
+    to 0.5.0, write the URL in a form that it knows.
 minor_changes:
   - ssod - a ``search_path`` in the database's URL also works behind PgBouncer.

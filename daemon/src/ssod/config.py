@@ -2,11 +2,11 @@
 
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from ipaddress import IPv6Address, ip_address
 from pathlib import Path
 from typing import Annotated, Literal
-from urllib.parse import urlsplit
+from urllib.parse import parse_qs, quote, urlencode, urlsplit
 
 import msgspec
 
@@ -174,22 +174,57 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 PASSWORD_IN_URL_MESSAGE = "it holds a password; put that into a file and name it in database.password_file"  # noqa: S105  a message
+POSTGRES_URL_PREFIXES = ("postgresql+psycopg://", "postgresql://", "postgres://")
+
+
+def parse_postgres_url(url: str) -> dict[str, str]:
+    """Return the parameters of libpq for a URL with one of POSTGRES_URL_PREFIXES. Raises ValueError, which never quotes the URL.
+
+    SQLAlchemy's forms work too: an "@" in the user's name, values that are not escaped, and `host=A:PORT&host=B:PORT`.
+    """
+    import psycopg.conninfo  # do not load PostgreSQL's driver if SQLite is used
+
+    address, _mark, query = url.partition("://")[2].partition("?")
+    given = parse_qs(query)
+    if any(re.fullmatch(r"[^:]*:\d+", host) for host in given.get("host", ())):
+        pairs = [host.partition(":") for host in given["host"]]
+        given |= {"host": [host for host, _colon, _port in pairs], "port": [port for _host, _colon, port in pairs]}
+    separators = {"host": ",", "port": ",", "options": " "}
+    joined = {name: separators[name].join(values) if name in separators else values[-1] for name, values in given.items()}
+    address = re.sub("@(?=[^/]*@)", "%40", address)
+    try:
+        parsed = psycopg.conninfo.conninfo_to_dict(f"postgresql://{address}?{urlencode(joined, quote_via=quote)}")
+    except (psycopg.ProgrammingError, UnicodeError):
+        raise ValueError("libpq cannot read it; check the names of its parameters, and write a % as %25") from None
+    parameters = {name: str(value) for name, value in parsed.items()}
+    ports = parameters.get("port", "").split(",")
+    host_count = max(len(parameters.get(name, "").split(",")) for name in ("host", "hostaddr"))
+    if len(ports) not in (1, host_count) or not all(re.fullmatch(f"0*{PORT_PATTERN}|", port) for port in ports):
+        raise ValueError("write one port for all hosts, or one for each host; a port is a number up to 65535")
+    return parameters
+
+
+def has_password_before_host(url: str) -> bool:
+    return re.match(r"[^/]*//[^/:]*:[^/@]+@", url) is not None
+
+
+def _database_url_errors(url: str) -> Iterator[str]:
+    if url.startswith("sqlite:////"):
+        return
+    if not url.startswith(POSTGRES_URL_PREFIXES):
+        yield "write postgresql+psycopg://... or sqlite:////ABSOLUTE/PATH"
+        return
+    try:
+        if parse_postgres_url(url).get("sslmode") != "verify-full":
+            yield "a PostgreSQL database is reached with sslmode=verify-full"
+    except ValueError as error:
+        yield str(error)
+    if has_password_before_host(url):  # a password among the parameters only causes a warning
+        yield PASSWORD_IN_URL_MESSAGE
 
 
 def _find_config_errors(config: Config) -> list[str]:
-    problems = []
-    try:
-        url = urlsplit(config.database.url)
-        _unused = url.port  # this also checks the port
-    except ValueError:  # do not show Python's message: it can quote a part of the password
-        return ["database.url: it is not a URL; write postgresql+psycopg://... or sqlite:////ABSOLUTE/PATH"]
-    if url.scheme == "postgresql+psycopg":
-        if "sslmode=verify-full" not in url.query.split("&"):
-            problems.append("database.url: a PostgreSQL database is reached with sslmode=verify-full")
-    elif url.scheme != "sqlite" or not config.database.url.startswith("sqlite:////"):
-        problems.append("database.url: write postgresql+psycopg://... or sqlite:////ABSOLUTE/PATH")
-    if url.password:
-        problems.append(f"database.url: {PASSWORD_IN_URL_MESSAGE}")
+    problems = [f"database.url: {each}" for each in _database_url_errors(config.database.url)]
     if not config.check_rights:
         problems.append(
             "check_rights: the check cannot be switched off; remove this line. If rows are not signed yet, read the list of"

@@ -28,8 +28,12 @@ from ssod.errors import DatabaseUnavailable
 
 
 @pytest.fixture
-def database(postgres: Postgres) -> Iterator[Database]:
-    url = postgres.scratch_url()
+def url(postgres: Postgres) -> str:
+    return postgres.scratch_url()
+
+
+@pytest.fixture
+def database(url: str) -> Iterator[Database]:
     create_schema(url)
     database = Database(create_database_engine(url.replace("ssod@", "ssod:canary-password@")))
     yield database
@@ -108,9 +112,9 @@ def test_read_only_database_is_recognized_before_a_change(postgres: Postgres) ->
 
 
 @pytest.mark.slow
-def test_waiting_for_a_locked_row_times_out(postgres: Postgres, database: Database) -> None:
+def test_waiting_for_a_locked_row_times_out(url: str, database: Database) -> None:
     """A session that has locked the environment's row can delay a server only until the lock's time limit."""
-    other = Database(create_database_engine(database.engine.url.render_as_string(hide_password=False)))
+    other = Database(create_database_engine(url))
     try:
         with other.transaction() as connection:
             connection.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))  # keep the lock on a slow machine too
@@ -136,9 +140,9 @@ def test_error_for_a_missing_database_contains_no_password(postgres: Postgres) -
 
 
 @pytest.mark.slow
-def test_write_succeeds_while_a_frozen_server_holds_the_lock(database: Database) -> None:
+def test_write_succeeds_while_a_frozen_server_holds_the_lock(url: str, database: Database) -> None:
     """The database ends the frozen server's transaction before the other server stops waiting."""
-    frozen = Database(create_database_engine(database.engine.url.render_as_string(hide_password=False)))
+    frozen = Database(create_database_engine(url))
     try:
         with pytest.raises(ConnectionLost), frozen.transaction() as connection:
             connection.execute(text("UPDATE environment SET epoch = 9"))

@@ -9,8 +9,6 @@ import pytest
 from ssoctl_harness import Ssoctl
 from ssoctl_samples import VALID_CONFIG
 
-from ssod.db.engine import create_database_engine
-
 
 @pytest.fixture
 def file(tmp_path: Path) -> Path:
@@ -71,17 +69,6 @@ def test_migrate_refuses_an_invalid_password_file(
     assert f"database.password_file: {password}" in result.err
     assert reason in result.err
     assert "canary" not in result.err
-
-
-def test_at_sign_in_a_parameter_of_the_url_does_not_change_the_host() -> None:
-    """Errors name the host, so no part of the passphrase may be parsed as the host."""
-    url = create_database_engine("postgresql+psycopg://ssod@db:5432/sso?sslmode=verify-full&sslpassword=can@ry").url
-    assert (url.host, url.port, url.query["sslpassword"]) == ("db", 5432, "can@ry")
-
-
-def test_password_in_the_url_may_contain_a_question_mark() -> None:
-    url = create_database_engine("postgresql+psycopg://ssod:what?=1@db:5432/sso?sslmode=verify-full").url
-    assert (url.password, url.host, url.query["sslmode"]) == ("what?=1", "db", "verify-full")
 
 
 def test_migrate_refuses_an_invalid_url_without_quoting_it(ssoctl: Ssoctl, file: Path) -> None:

@@ -7,7 +7,6 @@ from __future__ import annotations
 import base64
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, TypeVar
-from urllib.parse import urlsplit
 
 import msgspec
 import typer
@@ -174,21 +173,19 @@ def copy_sqlite(database: Path, new: Path) -> None:
 
 def check_restored_database_url(url: str) -> str:
     """Check the URL of a restored copy. It must contain no password, because every user can read a command's arguments."""
-    try:
-        password, scheme = urlsplit(url).password, urlsplit(url).scheme
-    except ValueError:
-        password, scheme = None, ""
-    if password is not None or "password=" in url:
+    from ssod.config import POSTGRES_URL_PREFIXES, has_password_before_host
+
+    if has_password_before_host(url) or "password=" in url:
         raise UsageError(
             "the URL holds a password, which was readable in the arguments of this command: change that password",
             next_step="restore the copy where this user needs no password, for example with a unix socket",
         )
-    if scheme not in ("sqlite", "postgresql+psycopg"):
+    if not url.startswith(("sqlite:", *POSTGRES_URL_PREFIXES)):
         raise UsageError(
             "--database is not a database URL",
             next_step=f"write {SQLITE_URL_PREFIX}/FILE or postgresql+psycopg://USER@/NAME?host=...",
         )
-    if scheme == "sqlite" and not Path(url.removeprefix(SQLITE_URL_PREFIX)).is_file():
+    if url.startswith("sqlite:") and not Path(url.removeprefix(SQLITE_URL_PREFIX)).is_file():
         raise UsageError(f"there is no file {url.removeprefix(SQLITE_URL_PREFIX)}", next_step="restore the copy first")
     return url
 

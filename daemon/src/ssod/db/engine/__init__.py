@@ -5,7 +5,6 @@ The playbooks import `ssod.db.engine.create_database_engine` from an installed s
 
 import math
 import os
-import re
 import sqlite3
 import threading
 import time
@@ -14,19 +13,17 @@ from contextlib import contextmanager
 from functools import partial
 from typing import Any
 
-from sqlalchemy import URL, Dialect, Engine, create_engine, event, make_url
+from sqlalchemy import URL, Dialect, Engine, create_engine, event
 from sqlalchemy.engine.interfaces import DBAPIConnection
 from sqlalchemy.exc import DisconnectionError
 from sqlalchemy.pool import ConnectionPoolEntry
 
+from ssod.config import POSTGRES_URL_PREFIXES, parse_postgres_url
 from ssod.db.engine.connections import start_setup_timer
 from ssod.db.engine.login import add_login_files, require_database_password
 from ssod.db.engine.pool import MAX_CONNECTIONS, WRITING_CONNECTIONS, ConnectionPool
 from ssod.db.engine.pooler import IS_POOLED_INFO_KEY, SharedSession, set_up_pooled_session
 from ssod.db.engine.search_path import PG_SCHEMA_INFO_KEY, AmbiguousSchema, select_postgres_schema
-
-# Matches the part of a URL before its parameters, if it has no password.
-_PASSWORDLESS_URL_PATTERN = re.compile(r"[^:/]+://([^:/@]*@)?(\[[^]@]*\]|[^:/@]*)(:\d*)?/[^@]*")
 
 # Time limits in the database itself (milliseconds). If an SSO server freezes or goes down during a transaction, the last one ends
 # its locks. That must happen before other servers stop waiting for them, and before the master's lease runs out.
@@ -187,29 +184,19 @@ def _make_connection_ping_optional(dialect: Dialect) -> None:
     dialect.do_ping = do_ping  # type: ignore[method-assign,assignment]
 
 
-def _parse_database_url(url: str) -> URL:
-    """Parse a URL, and escape each "@" in its parameters. Without this, SQLAlchemy could read a part of `sslpassword`, for example,
-    as the host, and show it in errors. If there is a password before the host, change nothing: the password may contain a "?", so
-    it is not clear where the parameters begin.
-    """
-    address, mark, parameters = url.partition("?")
-    if _PASSWORDLESS_URL_PATTERN.fullmatch(address):
-        parameters = parameters.replace("@", "%40")
-    return make_url(address + mark + parameters)
+def _create_postgres_engine(url: str, password_file: str | None, login_wait: float, *, no_timeouts: bool, restored: bool) -> Engine:
+    from ssod.db.engine.primary import PrimaryConnector, with_default_port  # do not load PostgreSQL's driver if SQLite is used
 
-
-def _create_postgres_engine(url: URL, password_file: str | None, login_wait: float, *, no_timeouts: bool, restored: bool) -> Engine:
-    from ssod.db.engine.primary import PrimaryConnector  # do not load PostgreSQL's driver if SQLite is used
-
+    parameters = with_default_port(parse_postgres_url(url))
     timeouts = _NO_SESSION_TIMEOUTS if no_timeouts else _SESSION_TIMEOUTS
     settings = timeouts if no_timeouts else timeouts | _SESSION_KEEPALIVES
-    url_options = url.normalized_query.get("options", ())
-    arguments = {
+    url_options = parameters.get("options", "")
+    arguments = parameters | {
         "client_encoding": "utf8",  # otherwise, the database could choose another encoding
-        "options": " ".join([*url_options, *(f"-c {name}={value}" for name, value in settings.items())]),
+        "options": " ".join([url_options, *(f"-c {name}={value}" for name, value in settings.items())]),
     }
     engine = create_engine(
-        url,
+        URL.create("postgresql+psycopg", database=parameters.get("dbname")),
         poolclass=ConnectionPool,
         pool_size=WRITING_CONNECTIONS,
         max_overflow=MAX_CONNECTIONS - WRITING_CONNECTIONS,
@@ -221,7 +208,7 @@ def _create_postgres_engine(url: URL, password_file: str | None, login_wait: flo
     )
     event.listen(engine, "do_connect", partial(add_login_files, password_file))
     engine.dialect.connect = PrimaryConnector(is_copy=no_timeouts and restored, wait=login_wait).connect  # type: ignore[method-assign]
-    set_up = partial(_set_up_postgres_session, engine.dialect, " ".join(url_options), timeouts, restored)
+    set_up = partial(_set_up_postgres_session, engine.dialect, url_options, timeouts, restored)
     if no_timeouts:
         event.listen(engine, "connect", set_up)
     else:
@@ -235,8 +222,7 @@ def _create_postgres_engine(url: URL, password_file: str | None, login_wait: flo
 def create_database_engine(
     url: str, password_file: str | None = None, *, no_timeouts: bool = False, restored: bool = False, login_wait: float = math.inf
 ) -> Engine:
-    """Return an SQLAlchemy engine for a URL that begins with `postgresql+psycopg://` or `sqlite:///`. The engine connects at its
-    first use.
+    """Return an SQLAlchemy engine for a URL of PostgreSQL or SQLite. The engine connects at its first use.
 
     With `no_timeouts`, statements have no time limit. Use this for a database that no server uses yet. With `restored`, the URL of
     a copy need not name its schema. With both, the copy may still be in recovery. Raises ConfigurationRefused if the password
@@ -244,13 +230,12 @@ def create_database_engine(
 
     A caller waits until a login succeeds or times out, but at most `login_wait` seconds. Then the login goes on in the background.
     """
-    parsed = _parse_database_url(url)
     if password_file is not None:
         require_database_password(password_file)
-    if parsed.get_backend_name() == "postgresql":
-        return _create_postgres_engine(parsed, password_file, login_wait, no_timeouts=no_timeouts, restored=restored)
-    engine = create_engine(parsed, connect_args={"timeout": SQLITE_BUSY_TIMEOUT})
-    _guard_against_replaced_sqlite(engine, parsed.database or "")
+    if url.startswith(POSTGRES_URL_PREFIXES):
+        return _create_postgres_engine(url, password_file, login_wait, no_timeouts=no_timeouts, restored=restored)
+    engine = create_engine(url, connect_args={"timeout": SQLITE_BUSY_TIMEOUT})
+    _guard_against_replaced_sqlite(engine, engine.url.database or "")
 
     @event.listens_for(engine, "connect")
     def _prepare(connection: Any, _record: object) -> None:

@@ -59,6 +59,12 @@ class _Login:
     has_ended: threading.Event = field(default_factory=threading.Event)
 
 
+def with_default_port(parameters: Parameters) -> Parameters:
+    """Add the port that libpq would use, such as that of PGPORT. With `service`, only libpq knows it, so nothing probes it."""
+    default = next(each.val for each in psycopg.pq.Conninfo.get_defaults() if each.keyword == b"port")
+    return parameters if "service" in parameters or not default else {"port": default.decode(), **parameters}
+
+
 class PrimaryConnector:
     """Several threads use this object at the same time. `is_copy` allows a restored copy on one host that is still in recovery.
 
@@ -123,7 +129,7 @@ class PrimaryConnector:
             return last
         login = self._logins[_endpoint(attempt)] = _Login(attempt, last.backoff if last else LOGIN_BACKOFF)
         # PostgreSQL starts a process even for the probe. A host that is known to be slow does not need that.
-        probes = bool(attempt.get("hostaddr")) and not (last and last.was_slow)
+        probes = bool(attempt.get("hostaddr")) and "port" in attempt and not (last and last.was_slow)
         threading.Thread(target=self._run, args=(login, arguments, may_be_standby, probes), name="ssod-login", daemon=True).start()
         return login
 
@@ -184,9 +190,9 @@ def _use_cached_dns_addresses(parameters: Parameters) -> None:
     every caller.
     """
     hosts = str(parameters.get("host") or "").split(",")
-    if parameters.get("hostaddr") or not all(hosts) or any(host.startswith("/") for host in hosts):
+    if parameters.get("hostaddr") or "port" not in parameters or not all(hosts) or any(host.startswith("/") for host in hosts):
         return
-    ports = str(parameters.get("port") or 5432).split(",")
+    ports = str(parameters["port"]).split(",")
     with ThreadPoolExecutor(len(hosts)) as pool:
         cached = list(pool.map(_addresses_if_dns_slow, hosts))
     if not any(cached):
