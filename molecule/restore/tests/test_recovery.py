@@ -17,6 +17,7 @@ from support import admin_key
 from support.environment import Environment
 from support.hosts import PROJECT
 from support.report import Report
+from support.waiting import wait_for
 
 pytestmark = [pytest.mark.incremental, pytest.mark.order(1)]
 OLD_SITE = ["m1", "m2", "db1"]
@@ -146,20 +147,22 @@ def test_recovery_that_was_killed_twice_is_completed(env: Environment, disaster:
         with env.start_playbook("recover", *disaster.options(), *RENAMED) as playbook:
             playbook.wait_for_output(task)
         env.wait_for_modules([NEW_SERVER, NEW_DATABASE])
-    run = env.run_playbook("recover", *disaster.options(), *RENAMED)
+    run = env.run_failing_playbook("recover", *disaster.options(), *RENAMED)  # a person must judge the forged row
     report.seconds("recover", run.seconds)
     last_lines = run.text.rpartition("PLAY [")[2]
     assert "is recovered, as elsewhere" in last_lines
     assert "role_member sso_administrator/user:nobody" in last_lines
+    assert "the data is recovered, but the recovery is not complete" in last_lines
 
 
 def test_site_changes_nothing_after_a_recovery(env: Environment, disaster: Disaster) -> None:
     assert env.run_playbook("site").changes == []
 
 
-def test_copy_has_the_passphrase_but_its_own_admin_key_and_ca(env: Environment, disaster: Disaster) -> None:
+def test_copy_has_its_own_passphrase_and_admin_key_and_ca(env: Environment, disaster: Disaster) -> None:
     own, original = disaster.files.with_name("admin.key"), admin_key.key_file(env)
-    assert admin_key.read_passphrases(own) == admin_key.read_passphrases(original)[:1]
+    (passphrase,) = admin_key.read_passphrases(own)
+    assert passphrase not in admin_key.read_passphrases(original)
     assert admin_key.read_key(own) != admin_key.read_key(original)
     assert admin_key.read_state(env)["authorities"][0]["pem"] not in env.ssh(NEW_SERVER, "cat /etc/ssod/tls/ca.pem")
 
@@ -190,7 +193,9 @@ def test_member_of_the_renamed_group_reads_its_account(env: Environment) -> None
     assert env.api(NEW_SERVER, "GET", "/v1/applications/teams/credentials", user="teammate")["credentials"] == {"password": "of the old team"}
 
 
-def test_second_recovery_changes_nothing(env: Environment, disaster: Disaster) -> None:
+def test_second_recovery_changes_nothing_and_succeeds_without_the_forged_row(env: Environment, disaster: Disaster) -> None:
+    env.sql(NEW_DATABASE, "DELETE FROM role_member WHERE principal = 'user:nobody'")
+    wait_for(lambda: env.status(NEW_SERVER)["rights"]["rejected"] == 0, "the row is gone")
     assert env.run_playbook("recover", *disaster.options(), *RENAMED).changed == 0
 
 

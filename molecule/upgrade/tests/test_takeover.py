@@ -75,6 +75,8 @@ def team(env: Environment, previous: Release, _start_from_the_previous_release: 
     for host in env.servers:
         env.ssh(host, f"rm -rf {DIRECTORY}")
     admin_key.key_file(env).unlink(missing_ok=True)
+    # Release 0.5.0 still remembers the restore of an earlier test, which the new release has repaired.
+    env.ssh(env.master(), "ssoctl database repair --newer-rows restore")
 
     alice, bob, carol = (Administrator(env, tmp_path_factory.mktemp(name)) for name in ("alice", "bob", "carol"))
     shutil.copytree(env.state / "control", carol.folder)
