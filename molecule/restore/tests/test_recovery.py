@@ -215,7 +215,7 @@ def test_unsigned_dump_is_recovered_only_if_its_rights_are_adopted(release: str,
     (removal,) = re.findall(r"## On every SSO server\n```\n(.*?)```", (PROJECT / "docs" / "operations" / "removal.md").read_text(encoding="utf-8"), re.DOTALL)
     env.ssh(NEW_SERVER, f"{removal}\nrm -rf /var/lib/holdfast-recovery /var/log/ssod /var/backups/ssod")
     env.ssh(NEW_DATABASE, "runuser -u postgres -- dropdb --force --if-exists sso")
-    env.ssh(NEW_DATABASE, "rm -rf /var/lib/holdfast-recovery /etc/postgresql/*/*/conf.d/holdfast.conf /etc/postgresql/tls")
+    env.ssh(NEW_DATABASE, "rm -rf /var/lib/holdfast-recovery /etc/postgresql/*/*/conf.d/holdfast*.conf /etc/postgresql/tls")
     variables = {"sso_control_dir": str(files), "sso_recover_principals": {"group:billing-admins": "group:sso-admins", "group:auditors": "group:users"}}
     inventory = json.loads(env.inventories[0].read_text(encoding="utf-8"))
     if engine == "sqlite":
