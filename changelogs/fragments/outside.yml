@@ -5,5 +5,9 @@ bugfixes:
   - ssod - the database's URL may have every form of libpq, such as ``postgresql://USER@A:5432,B:5432/sso`` or ``host=A,B&port=5432``, and
     ``PGPORT`` counts. ``ssoctl check`` refuses a URL with an unknown parameter, or whose ports do not match its hosts. Before you go back
     to 0.5.0, write the URL in a form that it knows.
+  - deliveries - bring the old files back if a unit with ``RestartMode=direct`` crashes again and again, or one that a socket or ``Upholds=``
+    starts again. ``RemainAfterExit=`` and ``CollectMode=inactive-or-failed`` no longer hide that a program has ended.
+  - deliveries - with SELinux, ``validate`` works for a confined program such as nginx, sshd or haproxy. ``validate`` and ``check`` need no
+    D-Bus, and their message says if the command has timed out or was killed.
 minor_changes:
   - ssod - a ``search_path`` in the database's URL also works behind PgBouncer.

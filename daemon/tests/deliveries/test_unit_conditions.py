@@ -13,6 +13,10 @@ from ssod.deliveries.verdict import Judge, Watch
 class Journal(NamedTuple):
     last_job: str = ""
     last_run: Run = Run()
+    crash_times: tuple[float, ...] = ()
+
+    def read_crash_times(self) -> tuple[float, ...]:
+        return self.crash_times
 
     def read_last_job(self) -> str:
         return self.last_job
@@ -72,6 +76,7 @@ def test_planned_restart_is_no_crash(limit: str, run: Run, is_crashing: bool) ->
 
 
 RESTARTING = "ActiveState=activating SubState=auto-restart StateChangeTimestampMonotonic="
+DIRECT = "RestartMode=direct NRestarts=2 InactiveExitTimestampMonotonic=6000000"
 
 
 @pytest.mark.parametrize(
@@ -87,6 +92,12 @@ RESTARTING = "ActiveState=activating SubState=auto-restart StateChangeTimestampM
         (f"{RESTARTING}99000000", Run(1, "success", 98), "broken", "broken"),
         (f"{RESTARTING}99000000", Run(90, "success", 9), "working", "working"),
         ("ActiveState=active ActiveEnterTimestampMonotonic=95000000 NRestarts=1", Run(90, "success", 1), "starting", "working"),
+        (f"{RESTARTING}99000000 NRestarts=1 Job=7 RestartMode=direct", Run(result="exit-code"), "broken", "broken"),
+        (f"{DIRECT} ActiveState=active ActiveEnterTimestampMonotonic=99000000", Run(10, "exit-code", 89), "broken", "broken"),
+        (f"{DIRECT} ActiveState=activating StateChangeTimestampMonotonic=99000000", Run(result="exit-code"), "broken", "broken"),
+        (f"{DIRECT} ActiveState=active StateChangeTimestampMonotonic=99000000", Run(10, "exit-code", 16), "working", "working"),
+        ("ActiveState=active UpheldBy=a.target ActiveEnterTimestampMonotonic=99000000", Run(1, "success", 98), "broken", "broken"),
+        ("ActiveState=inactive CollectMode=inactive-or-failed", Run(30, "exit-code", 7), "broken", "broken"),
         ("ActiveState=inactive", Run(30, "exit-code", 7), "stopped", "stopped"),
         ("ActiveState=inactive", Run(1, "success", 7), "broken", "stopped"),
         ("ActiveState=inactive", Run(30, "success", 7), "broken", "broken"),
@@ -102,6 +113,25 @@ RESTARTING = "ActiveState=activating SubState=auto-restart StateChangeTimestampM
 def test_verdict_during_a_change_and_outside_of_one(shown: str, run: Run, watched: str, unwatched: str) -> None:
     view, watch = judge(shown, Journal("start", run)), Watch(frozenset("a"), acted_at=5)
     assert [Judge(view, each, 15, 100).give_verdict().verdict.value for each in (watch, None)] == [watched, unwatched]
+
+
+@pytest.mark.parametrize("restarted_by", ["UpheldBy=a.target", "TriggeredBy=a.socket"])
+@pytest.mark.parametrize(("acted_at", "verdict"), [(70, "broken"), (90, "starting")])
+def test_second_crash_since_the_action_counts_even_if_systemd_does_not(restarted_by: str, acted_at: float, verdict: str) -> None:
+    shown = f"ActiveState=active InactiveExitTimestampMonotonic=99000000 ActiveEnterTimestampMonotonic=99000000 {restarted_by}"
+    view = judge(shown, Journal("start", Run(10, "exit-code", 89), (89, 99)))
+    assert Judge(view, Watch(frozenset("a"), acted_at=acted_at), 15, 100).give_verdict().verdict.value == verdict
+
+
+@pytest.mark.parametrize(("had_process", "verdict"), [(True, "broken"), (False, "working")])
+def test_remain_after_exit_does_not_hide_the_end_of_a_daemon(had_process: bool, verdict: str) -> None:
+    view = judge("ActiveState=active SubState=exited Type=simple RemainAfterExit=yes", Journal("start"))
+    assert Judge(view, Watch(frozenset("a"), had_process=had_process), 15, 100).give_verdict().verdict.value == verdict
+
+
+def test_reload_waits_for_a_program_that_systemd_has_just_restarted() -> None:
+    view = UnitView("a", "running", restarts=1, started_at=10, ready_at=99)
+    assert Judge(view, None, 15, 100).plan_action("reload", 99.5, is_first=True) is None
 
 
 @pytest.mark.parametrize(("watched", "verdict"), [("tac", "working"), ("tab", "broken")])

@@ -36,6 +36,10 @@ UNITS = {
     "kind-awaited.service": service("awaited", "systemd-notify --ready; sleep 1; exit 0", "[Unit]\nStartLimitIntervalSec=0"),
     "kind-flooded.socket": "[Socket]\nListenStream=/run/kinds/flooded.sock\n",
     "kind-flooded.service": service("flooded", "exit 1", "[Unit]\nStartLimitBurst=2"),
+    # systemd does not count the restarts of the first, and does not show the end of the second.
+    "kind-upheld.service": service("upheld", "systemd-notify --ready; sleep 1; exit 1", "[Unit]\nStartLimitIntervalSec=0"),
+    "kind-remains.service": service("remains", "systemd-notify --ready; sleep 1; exit 0", "RemainAfterExit=yes"),
+    "kind-keeper.target": "[Unit]\nUpholds=kind-upheld.service\n",
     "kind-quiet.service": service("quiet", "systemd-notify --ready; exit 0", "LogLevelMax=warning"),
     "kind-sysv.service": "[Service]\nType=forking\nRemainAfterExit=yes\nGuessMainPID=no\nExecStart=sh -c 'sh /etc/kinds/daemon &'\n",
     "kind-main.service": "[Unit]\nBindsTo=kind-helper.service\nAfter=kind-helper.service\n[Service]\nExecStart=sleep infinity\n",
@@ -57,7 +61,7 @@ UNITS = {
 # Each file, and the unit that its delivery names.
 RESTARTS = {"part": "kind-all.target", "quits": "kind-alias", "second": "kind-quits", "helper": "kind-main", "escaped": r"kind-escaped\x2dname"}
 RESTARTS |= {each: f"kind-{each}" for each in ("base", "limited", "hangs", "job", "socket", "awaited", "flooded", "quiet", "sysv")}
-RESTARTS |= {each: f"kind-{each}" for each in ("late", "heals", "disabled", "stack", "slow")}
+RESTARTS |= {each: f"kind-{each}" for each in ("late", "heals", "disabled", "stack", "slow", "upheld", "remains")}
 READERS = ("escaped", "late", "heals", "helper", "part", "base", "quits", "limited", "hangs", "socket", "awaited", "flooded", "quiet", "sysv")
 KILLED_CHECK = "sh -c 'grep -q wrong /etc/kinds/checked && kill $$; true'"
 

@@ -138,8 +138,9 @@ def _check_host(delivery: Delivery, restarted: set[str], units: _Units) -> None:
         units.require(delivery.unit, must_reload=False)
     if delivery.action:
         units.require(delivery.action.unit, must_reload=delivery.action.unit not in restarted)
-    if delivery.check and shutil.which(delivery.check[0], path=_SYSTEM_PATH) is None:
-        raise DeliveryError(f"this host has no program {delivery.check[0]}. Next: install it, or correct `check`")
+    for key, command in (("validate", delivery.validate), ("check", delivery.check)):
+        if command and shutil.which(command[0], path=_SYSTEM_PATH) is None:
+            raise DeliveryError(f"this host has no program {command[0]}. Next: install it, or correct `{key}`")
 
 
 def find_warnings(deliveries: Iterable[Delivery]) -> dict[str, list[str]]:

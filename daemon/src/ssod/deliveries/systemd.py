@@ -1,6 +1,7 @@
 """Runs the programs of systemd. A value goes only through their standard input and output."""
 
 import json
+import secrets
 import subprocess
 import tempfile
 from collections.abc import Sequence
@@ -56,17 +57,31 @@ def _run_transient(words: Sequence[str], *settings: str) -> str:
     """Returns why the command has failed, or an empty text. It runs outside the sandbox, because `nginx -t` and the like write
     logs. Its output may quote a value, so drop it.
     """
-    limits = (f"RuntimeMaxSec={USER_COMMAND_TIMEOUT_SECONDS}", "TimeoutStopSec=2", "LimitCORE=0")
-    settings += ("ExecStopPost=test ${EXIT_CODE} = exited",)  # for systemd, an end by SIGTERM is a success
-    properties = (f"--property={each}" for each in ("StandardOutput=null", "StandardError=null", *limits, *settings))
-    # systemd would expand $NAME.
-    done = _run("systemd-run", "--quiet", "--wait", "--collect", *properties, "--", *(word.replace("$", "$$") for word in words))
-    return "" if done.returncode == 0 else " ".join(done.stderr.decode(errors="replace").split()) or f"exit code {done.returncode}"
+    unit = f"holdfast-command-{secrets.token_hex(8)}.service"
+    # systemd-run waits for a job of Type=oneshot by itself. Its option --wait would need D-Bus.
+    settings += ("Type=oneshot", f"TimeoutStartSec={USER_COMMAND_TIMEOUT_SECONDS}", "TimeoutStopSec=2", "LimitCORE=0")
+    properties = (f"--property={each}" for each in ("StandardOutput=null", "StandardError=null", *settings))
+    escaped = (word.replace("$", "$$") for word in words)  # systemd would expand $NAME
+    done = _run("systemd-run", "--quiet", "--collect", f"--unit={unit}", *properties, "--", *escaped)
+    if done.returncode == 0:
+        return ""
+    return " ".join(done.stderr.decode(errors="replace").split()) or _describe_end(unit)
+
+
+def _describe_end(unit: str) -> str:
+    """Return how the program of a failed unit has ended. systemd has forgotten the unit, so only the journal knows."""
+    entries = read_journal("--output-fields=UNIT_RESULT,EXIT_CODE,EXIT_STATUS", f"UNIT={unit}")
+    fields = {name: value for entry in entries for name, value in entry.items()}
+    if fields.get("UNIT_RESULT") == "timeout":
+        return f"no end within {USER_COMMAND_TIMEOUT_SECONDS} s"
+    return f"{'exit code' if fields.get('EXIT_CODE', 'exited') == 'exited' else 'signal'} {fields.get('EXIT_STATUS', 'unknown')}"
 
 
 def validate(command: Sequence[str], path: str) -> None:
     """Raises DeliveryError."""
-    if reason := _run_transient([word.replace("%s", path) for word in command]):
+    # With SELinux, systemd starts nginx, sshd and others in their own domains, which may not read the copy. A child of env is not
+    # confined, like a command that root types.
+    if reason := _run_transient(["/usr/bin/env", "--", *(word.replace("%s", path) for word in command)]):
         raise DeliveryError(
             f"`{' '.join(command)}` refuses the new file ({reason}). Next: try the command by hand, and check the template."
             " The command's output is not shown, because it may quote the value"

@@ -27,7 +27,7 @@ Properties = Mapping[str, Mapping[str, str]]
 
 def _read_entries(unit: str, *matches: str) -> list[dict[str, str]]:
     entries = systemd.read_journal(
-        "--lines=3", "--output-fields=JOB_TYPE,JOB_RESULT,MESSAGE_ID,UNIT_RESULT", f"UNIT={unit}", *matches
+        "--lines=5", "--output-fields=JOB_TYPE,JOB_RESULT,MESSAGE_ID,UNIT_RESULT", f"UNIT={unit}", *matches
     )
     return sorted(entries, key=lambda entry: int(entry["__MONOTONIC_TIMESTAMP"]))
 
@@ -52,9 +52,17 @@ class _Journal(NamedTuple):
         last = entries[-1] if entries else {}
         return "dependency" if last.get("JOB_RESULT") == "dependency" else last.get("JOB_TYPE", "")
 
-    def read_last_run(self) -> Run:
+    def _read_runs(self) -> list[tuple[dict[str, str], dict[str, str]]]:
+        """Return each entry about a start or an end, together with the next one."""
         read = _read_ends.__wrapped__ if self.changed_at == "0" else _read_ends  # systemd forgets the times of an unloaded unit
-        for start, end in reversed(list(itertools.pairwise(read(self)))):
+        return list(itertools.pairwise(read(self)))
+
+    def read_crash_times(self) -> tuple[float, ...]:
+        ends = (end for start, end in self._read_runs() if end["MESSAGE_ID"] == _FAILED and start["MESSAGE_ID"] != _STOPPING)
+        return tuple(int(end["__MONOTONIC_TIMESTAMP"]) / 1e6 for end in ends)
+
+    def read_last_run(self) -> Run:
+        for start, end in reversed(self._read_runs()):
             if end["MESSAGE_ID"] in (_ENDED, _FAILED):
                 began, ended = (int(each["__MONOTONIC_TIMESTAMP"]) / 1e6 for each in (start, end))
                 if start["MESSAGE_ID"] == _STARTED:

@@ -12,6 +12,7 @@ PROPERTIES = (
     *("ActiveState", "SubState", "Result", "Type", "RemainAfterExit", "TriggeredBy", "Job", "RuntimeMaxUSec", "UnitFileState"),
     *("NRestarts", "ExecMainCode", "ExecMainStatus", "InactiveExitTimestampMonotonic", "StateChangeTimestampMonotonic"),
     *("ActiveEnterTimestampMonotonic", "ActiveExitTimestampMonotonic", "ExecMainExitTimestampMonotonic"),
+    *("RestartMode", "UpheldBy", "CollectMode"),
 )
 # After repeated crashes, a unit must run this long before it counts as working. Crashes that are further apart than the second
 # time are no loop (seconds).
@@ -38,8 +39,9 @@ class UnitView(NamedTuple):
     ready_at: float = 0.0
     changed_at: float = 0.0
     last_run: Run = Run()  # Only if the program has ended by itself, and that was not its normal course.
+    crashed_at: tuple[float, ...] = ()  # Only if a socket or Upholds= starts it again, because `restarts` lacks those starts.
     is_disabled: bool = False  # Or masked.
-    has_no_process: bool = False  # A forking service is active, but its daemon is not there.
+    has_no_process: bool = False  # It is active only because of RemainAfterExit=, or its forked daemon is not there.
     problem: str = ""  # Why the condition is unknown.
     parts: tuple["UnitView", ...] = ()  # They are restarted or reloaded with the unit, such as the services of a target.
     dependents: tuple["UnitView", ...] = ()  # They stop if the unit fails.
@@ -52,6 +54,13 @@ class UnitView(NamedTuple):
     def is_up(self) -> bool:
         return self.condition in ("running", "starting")
 
+    @property
+    def run_started_at(self) -> float:
+        """When its present run began. After a crash, `started_at` is earlier: with RestartMode=direct, it does not even move."""
+        if not self.restarts:
+            return self.started_at
+        return max(self.started_at, self.ready_at if self.condition == "running" else self.changed_at)
+
     def with_tied_units(self) -> tuple["UnitView", ...]:
         return (self, *self.parts, *self.dependents)
 
@@ -61,7 +70,7 @@ class UnitView(NamedTuple):
             return False
         if self.condition == "restarting":
             return self.restarts > 0
-        return self.is_up and self.restarts > 1 and now < self.started_at + max(STABLE_SECONDS, 1.5 * self.last_run.seconds)
+        return self.is_up and self.restarts > 1 and now < self.run_started_at + max(STABLE_SECONDS, 1.5 * self.last_run.seconds)
 
 
 class Journal(Protocol):
@@ -71,13 +80,16 @@ class Journal(Protocol):
     def read_last_run(self) -> Run:
         """Return the last run that has ended. It is empty if a stop or a restart has ended it."""
 
+    def read_crash_times(self) -> tuple[float, ...]:
+        """Return when the last runs have failed by themselves."""
+
 
 def judge_unit(name: str, properties: Mapping[str, str], journal: Journal) -> UnitView:
     started, ready, changed = (_read_time(properties, each) for each in ("InactiveExit", "ActiveEnter", "StateChange"))
     view = UnitView(name, _judge_condition(properties, journal), int(properties.get("NRestarts") or 0), started, ready, changed)
     view = view._replace(
         is_disabled=properties.get("UnitFileState") in ("disabled", "masked", "masked-runtime"),
-        has_no_process=(properties.get("Type"), properties.get("SubState")) == ("forking", "exited"),
+        has_no_process=properties.get("SubState") == "exited",
     )
     if view.condition in ("restarting", "ended") or (view.restarts and view.is_up):
         run = journal.read_last_run()
@@ -87,10 +99,12 @@ def judge_unit(name: str, properties: Mapping[str, str], journal: Journal) -> Un
         # This restart was planned.
         view = view._replace(restarts=0, condition=view.condition if view.is_up else "idle")
         return view._replace(ready_at=0.0) if is_timed else view._replace(last_run=run)
-    # A service with a socket may end when it is idle. A waiting client starts it again at once, and systemd does not count that.
-    if list_sockets(properties) and properties.get("Type") != "oneshot":
+    # A client that waits at its socket starts a service again at once, and so does Upholds=. systemd does not count that.
+    if (list_sockets(properties) or properties.get("UpheldBy")) and properties.get("Type") != "oneshot":
         run = journal.read_last_run()
-        return view._replace(last_run=run) if run.result == "success" and run.seconds < STABLE_SECONDS else view
+        if run.result != "success":
+            return view._replace(last_run=run, crashed_at=journal.read_crash_times()) if view.is_up else view
+        return view._replace(last_run=run) if run.seconds < STABLE_SECONDS else view  # It may end when it is idle.
     return view
 
 
@@ -126,7 +140,9 @@ def _find_last_job(properties: Mapping[str, str], journal: Journal) -> str:
 
 def _judge_condition(properties: Mapping[str, str], journal: Journal) -> Condition:
     state = properties.get("ActiveState")
-    if properties.get("SubState") == "auto-restart" and not properties.get("Job"):  # With a job, NRestarts has this crash already.
+    # With the job of a restart, NRestarts has this crash already. But with RestartMode=direct, a start's job outlasts the crashes.
+    is_restart_queued = properties.get("Job") and properties.get("RestartMode") != "direct"
+    if properties.get("SubState") == "auto-restart" and not is_restart_queued:
         return "restarting"
     if state == "deactivating" or (state == "active" and properties.get("Job")):  # That may be a person's stop.
         return "stopping"
@@ -150,4 +166,7 @@ def _judge_inactive_unit(properties: Mapping[str, str], journal: Journal) -> Con
         return "idle"
     if properties.get("Type") == "oneshot" or last_job not in ("start", "restart", "reload"):
         return "stopped"
-    return "ended" if journal.read_last_run().result in ("", "success") else "stopped"  # A person has run reset-failed.
+    if journal.read_last_run().result in ("", "success"):
+        return "ended"
+    # systemd has forgotten the failure: by itself with this mode, or else because a person has run reset-failed.
+    return "failed" if properties.get("CollectMode") == "inactive-or-failed" else "stopped"

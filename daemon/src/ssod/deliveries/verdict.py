@@ -79,11 +79,16 @@ class Judge(NamedTuple):
     def _is_locked(self, unit: UnitView) -> bool:
         return unit.is_disabled and not (self.watch and unit.name in self.watch.disabled_units)
 
+    def _is_crashing(self, unit: UnitView) -> bool:
+        """Of the crashes that systemd does not count, only those since the last action matter."""
+        crash_count = sum(time > self.watch.acted_at for time in unit.crashed_at) if self.watch else 0
+        return unit._replace(restarts=max(unit.restarts, crash_count)).is_crashing(self.now, self.settle)
+
     def _judge_state(self, unit: UnitView) -> Finding:
         watch, run, ended = self.watch, unit.last_run, Finding(Verdict.BROKEN, f"{unit.name} has ended")
         is_watched = watch is not None and unit.name in watch.units
         stays_down = unit.condition == "restarting" and (watch is None or self.now > unit.changed_at + MAX_RESTART_WAIT)
-        if unit.condition == "failed" or stays_down or unit.is_crashing(self.now, self.settle):
+        if unit.condition == "failed" or stays_down or self._is_crashing(unit):
             return Finding(Verdict.BROKEN, f"{unit.name} has failed")
         if unit.condition == "ended" or (unit is self.unit and unit.has_no_process and watch and watch.had_process):
             was_daemon = run.result == "success" and (unit.restarts or run.seconds >= min(self.settle, STABLE_SECONDS))
@@ -180,7 +185,7 @@ class Judge(NamedTuple):
             return Act(None, starts=starts)
         if verb == "reload" and self.is_serving:
             reloaded = (unit, *(each for each in self._watched(unit.parts) if each.is_up))
-            is_young = any(each.condition == "starting" or self.now < each.started_at + MIN_AGE_FOR_RELOAD for each in reloaded)
+            is_young = any(each.condition == "starting" or self.now < each.run_started_at + MIN_AGE_FOR_RELOAD for each in reloaded)
             return None if is_young else Act("reload", starts=starts)
         if unit.name.endswith(".target"):
             return Act("restart", watched, only=self._list_parts_to_restart(starts))
