@@ -11,3 +11,5 @@ bugfixes:
     D-Bus, and their message says if the command has timed out or was killed.
 minor_changes:
   - ssod - a ``search_path`` in the database's URL also works behind PgBouncer.
+  - OpenBao API - accept ``Authorization`` with a bearer token, a login with an AppRole or a certificate at any mount, and ``subkeys`` and
+    ``config`` of the KV engines. The guide lists the operations that work. Of transit, these are ``encrypt``, ``decrypt`` and ``rewrap``.

@@ -12,7 +12,7 @@ from servers import Server
 from ssod.api.route_spec import OPEN_TO_ANYBODY, RouteSpec
 
 # Clients of the OpenBao API use PUT instead of POST.
-OPENBAO = re.compile("/v1/(auth|kv|secret/(data|metadata|delete|undelete|destroy)|sys|transit)/")
+OPENBAO = re.compile("/v1/(auth|kv|secret/(data|subkeys|metadata|delete|undelete|destroy|config)|sys|transit)(/|$)")
 
 
 @pytest.fixture

@@ -55,7 +55,7 @@ CONFIGURATION = {
     # For clients of the OpenBao API, 409 and 422 become 400. Invalid requests also get 400.
     "operations": [
         {
-            "include-path-regex": r"^/v1/(transit|kv|secret/data)/",
+            "include-path-regex": r"^/v1/(transit/|kv/|secret/data/|secret/config|auth/\{mount)",
             "include-method": "POST",
             "checks": {"positive_data_acceptance": {"expected-statuses": [*ACCEPTED, "400"]}},
         },

@@ -281,6 +281,22 @@ def test_clients_can_start_without_a_token(client: Client) -> None:
         assert client.request("GET", SECRET_PATH, headers={"X-Vault-Token": token})[0] == 200
 
 
+def test_login_with_a_jwt_is_refused(client: Client) -> None:
+    """A program could take a success for proof that the JWT is valid."""
+    status, answer = client.request("POST", "/v1/auth/jwt/login", {"role": "r", "jwt": "forged"})
+    assert (status, "auth" in answer) == (400, False)
+
+
+def test_client_with_a_bearer_token_learns_that_an_engine_is_not_supported(client: Client) -> None:
+    """After a 404, it would go on without the secret."""
+    assert client.request("GET", "/v1/database/creds/a", headers={"Authorization": "Bearer none"})[0] == 400
+
+
+def test_subkeys_disclose_no_masked_value(client: Client) -> None:
+    assert client.request("GET", "/v1/secret/subkeys/sftp/in")[1]["data"]["subkeys"] == {"host": None, "password": None}
+    assert "read configuration" in audit_entries(client.server)[-1]
+
+
 def test_unknown_secrets_engine_returns_403_instead_of_404(client: Client) -> None:
     """After a 404, a client would continue with version 1 of the KV engine."""
     mounts = "/v1/sys/internal/ui/mounts/"
@@ -300,6 +316,9 @@ def test_requests_from_web_sites_are_refused(client: Client) -> None:
     [
         ({}, 403),
         ({"X-Vault-Token": "none"}, 200),
+        ({"Authorization": "Bearer none"}, 200),
+        ({"Authorization": "Basic bm9uZTo="}, 403),
+        ({"Authorization": "Bearer none", "Origin": "http://localhost"}, 403),
         (CLIENT_HEADER | {"Host": "evil.example"}, 400),
         (CLIENT_HEADER | {"Host": "127.0.0.1.evil.example"}, 400),
         (CLIENT_HEADER | {"Host": "[::1]:1"}, 200),

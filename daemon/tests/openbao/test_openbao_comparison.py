@@ -129,6 +129,16 @@ def write_and_read(ask: Session) -> None:
     ask("GET", "secret/data/APP/empty")
 
 
+def subkeys_and_settings(ask: Session) -> None:
+    ask("GET", "secret/subkeys/APP/a")
+    ask("POST", "secret/data/APP/a", {"data": {"host": "h", "password": "p"}})
+    ask("POST", "secret/data/APP/a", {"data": {"password": "q"}})
+    for query in ("", "version=1", "version=3", "depth=1", "colour=red"):
+        ask("GET", f"secret/subkeys/APP/a?{query}")
+    settings = ask("GET", "secret/config")
+    ask("POST", "secret/config", dict(sorted(settings.items())))
+
+
 def check_and_set(ask: Session) -> None:
     for number, cas in enumerate((1, 0, 0, 2, "1", 1)):
         ask.put("a", f"value {number}", cas=cas)
@@ -196,6 +206,7 @@ def partial_failures(ask: Session) -> None:
 def read_all_versions(ask: Session) -> None:
     for version in range(ask("GET", "secret/metadata/APP/a")["current_version"] + 2):
         ask("GET", f"secret/data/APP/a?version={version}")
+        ask("GET", f"secret/subkeys/APP/a?version={version}")
     ask("LIST", "secret/metadata/APP")
 
 
@@ -276,6 +287,7 @@ def random_requests(ask: Session, seed: int) -> None:
 
 HANDWRITTEN = (
     write_and_read,
+    subkeys_and_settings,
     check_and_set,
     delete_and_undelete,
     destroy,

@@ -66,6 +66,13 @@ def test_bao_command_reads_lists_and_writes_secrets(bao: str, environment: dict[
     assert (absent.returncode, absent.stdout + absent.stderr) == (2, "No value found at secret/data/app/new\n")
 
 
+def test_bao_command_logs_in_at_any_mount_and_reads_subkeys_and_settings(bao: str, environment: dict[str, str]) -> None:
+    assert run(bao, environment, "write", "-field=token", "auth/team/approle/login", "role_id=r", "secret_id=s")
+    assert "host" in json.loads(run(bao, environment, "read", "-format=json", "secret/subkeys/app/in"))["data"]["subkeys"]
+    assert run(bao, environment, "read", "-field=max_versions", "kv/app/config") == "10"
+    run(bao, environment, "write", "kv/app/config", "max_versions=10", "cas_required=false")
+
+
 def test_bao_command_undoes_changes(bao: str, environment: dict[str, str]) -> None:
     def kv(*arguments: str) -> str:
         return run(bao, environment, "kv", *arguments, "secret/app/undo")

@@ -24,6 +24,7 @@ from ssod.mappings.routes import MappingRoutes
 from ssod.node.context import ServiceContext
 from ssod.openbao.kv import OpenBaoKvRoutes
 from ssod.openbao.kv_metadata import OpenBaoKvMetadataRoutes
+from ssod.openbao.kv_settings import OpenBaoKvSettingsRoutes
 from ssod.openbao.kv_versions import OpenBaoKvVersionRoutes
 from ssod.openbao.system import OpenBaoSystemRoutes
 from ssod.openbao.transit import OpenBaoTransitRoutes
@@ -99,6 +100,7 @@ def create_routes(context: ServiceContext, services: Services, identity: Callabl
         *OpenBaoSystemRoutes(context).routes(),
         *OpenBaoKvRoutes(services.configs, services.config_writer, services.history).routes(),
         *OpenBaoKvMetadataRoutes(services.applications, services.configs, services.history).routes(),
+        *OpenBaoKvSettingsRoutes(context).routes(),
         *OpenBaoKvVersionRoutes(services.config_writer, services.history).routes(),
         *OpenBaoTransitRoutes(context, services.encryption).routes(),
     ]

@@ -28,9 +28,8 @@ OPENBAO_DOCS_HINT = "see docs/guide/openbao-api.md"
 
 # If the address in a client's settings ends in a slash, the paths of its requests begin with two slashes.
 _OPENBAO_PATH_PATTERN = re.compile("/+v1/+(sys|auth|kv|transit|secret)/")
-# Every client sends one of these headers if a token is set. The token can be any text. A page of another web site cannot send these
-# headers.
-OPENBAO_CLIENT_HEADERS = frozenset({b"x-vault-request", b"x-vault-token"})
+# The mount of a method of login can have any name, also one with slashes.
+LOGIN_PATH_PATTERN = re.compile("/v1/auth/(.+)/login")
 # For OpenBao, an escaped slash is a slash, and several slashes are one.
 _SLASH_RUN_PATTERN = re.compile(b"(/|%2[Ff])+")
 # No supported path has more parts, counting the empty one before its first slash.
@@ -52,6 +51,18 @@ class AbsentRefusal(msgspec.Struct):
     """The answer if a secret does not exist (404). With more members, clients in Go would report a failure instead."""
 
     errors: list[str]
+
+
+def has_client_header(headers: Headers) -> bool:
+    """Whether the request has a header that every client sends if a token is set. The token can be any text.
+
+    A page of another web site cannot send these headers. It can make a browser send other kinds of Authorization, such as Basic.
+    """
+    return (
+        b"x-vault-request" in headers
+        or b"x-vault-token" in headers
+        or headers.get(b"authorization", b"").lower().startswith(b"bearer ")
+    )
 
 
 def openbao_http_status(error: SsodError | type[SsodError]) -> int:
@@ -132,14 +143,16 @@ class OpenBaoApp(App):
         return super()._find_route(method, unquote(raw_path.decode("latin-1")), raw_path)
 
     def _match_pattern(self, raw_path: bytes) -> tuple[dict[str, Route], tuple[str, ...]]:
-        """The last name in a path may contain slashes."""
+        """The last name in a path may contain slashes, and so may the mount of a login."""
+        if login := LOGIN_PATH_PATTERN.fullmatch(raw_path.decode("latin-1")):
+            raw_path = b"/v1/auth/%b/login" % login[1].replace("/", "%2F").encode("latin-1")
         parts = raw_path.split(b"/")
         for length in range(min(len(parts), _MAX_URL_PATH_SEGMENTS), 3, -1):
             with suppress(NoSuchPath):
                 return super()._match_pattern(b"/".join([*parts[: length - 1], b"%2F".join(parts[length - 1 :])]))
         if parts[2:3] in ([b"kv"], [b"secret"]):
             raise OpenBaoFeatureNotSupported(
-                "the KV engine supports only `data`, `metadata`, `delete`, `undelete` and `destroy` of version 2",
+                "the KV engine supports only `data`, `subkeys`, `metadata`, `delete`, `undelete`, `destroy` and `config` of version 2",
                 next_step=f"if the client uses version 1 of the engine, let it use version 2; {OPENBAO_DOCS_HINT}",
             )
         raise OpenBaoFeatureNotSupported(
@@ -161,7 +174,7 @@ class ApiDispatcher:
         else:
             # An OpenBao client may ask for an engine that ssod does not have. If ssod's own API answered 404, the client would
             # think that the secret does not exist, and continue without it.
-            is_native = OPENBAO_CLIENT_HEADERS.isdisjoint(request.headers) or self._native.has_route_prefix(path)
+            is_native = not has_client_header(request.headers) or self._native.has_route_prefix(path)
         (self._native if is_native else self._openbao).handle(connection, request)
 
     def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:

@@ -3,7 +3,7 @@
 from collections.abc import Awaitable, Sequence
 from contextlib import suppress
 from http import HTTPStatus
-from typing import cast
+from typing import TypeVar, cast
 
 import msgspec
 
@@ -25,6 +25,8 @@ from ssod.openbao.kv_engine import KvEngineRoutes
 from ssod.openbao.kv_metadata import listed_versions, version_times
 from ssod.openbao.parameters import lenient_body_decoder, openbao_answer, query_count
 
+T = TypeVar("T")
+
 KV_VERSION_PARAMETER = QueryParameter("version", int, "The version; 0 for the newest. Only administrators can read an old one.")
 
 # Clients search an error for these words.
@@ -43,6 +45,7 @@ class _NativeConfigAnswer(msgspec.Struct):
     version: int
     updated_at: str
     properties: msgspec.Raw
+    masked: msgspec.Raw
     cached_at: str | None
 
 
@@ -72,23 +75,49 @@ class OpenBaoKvRoutes(KvEngineRoutes):
         config = self._configs.cached_response(request.call, application, name, (), reveal=True, version=number)
         if config is None or config.body is None:
             return self._read_uncached(request, number)
-        return _kv_secret_answer(request, config.body)
+        return _kv_secret_answer(request, _config_answer_decoder.decode(config.body))
 
     async def _read_uncached(self, request: Request, number: int) -> ReadResult:
+        found = await self._read_version(request, number, reveal=True)
+        if isinstance(found, Version):
+            return _absent_version_response(request, {"data": None, "metadata": _version_metadata(found)})
+        return _kv_secret_answer(request, found)
+
+    @route(
+        "GET",
+        "/v1/kv/{application}/subkeys/{config}",
+        "Show which fields a configuration has, without their values",
+        "read configuration",
+        query=(KV_VERSION_PARAMETER, QueryParameter("depth", int, "It has no effect, because a value has no parts.")),
+        problems=(*APPLICATION_ERRORS, ConfigNotFound, VersionNotFound, *DECRYPT_ERRORS),
+    )
+    async def read_subkeys(self, request: Request) -> schemas.Answer[schemas.Subkeys] | Response:
+        found = await self._read_version(request, query_count(request, "version"), reveal=False)
+        if isinstance(found, Version):
+            return _absent_version_response(request, {"subkeys": None, "metadata": _version_metadata(found)})
+        fields = sorted([*msgspec.json.decode(found.properties), *msgspec.json.decode(found.masked)])
+        return _config_answer(
+            request, found, schemas.Subkeys(dict.fromkeys(fields), schemas.Metadata(found.version, found.updated_at))
+        )
+
+    async def _read_version(self, request: Request, number: int, *, reveal: bool) -> _NativeConfigAnswer | Version:
+        """The configuration, or its entry in the history if this version is deleted or destroyed. 0 is the newest version."""
         application, name = request.path
         with suppress(ConfigNotFound):
             if not number or number == await self._configs.current_version(request.call, application, name, number):
-                config = await self._configs.get_response(request.call, application, name, (), encode_config_answer, reveal=True)
-                answer = _kv_secret_answer(request, cast("bytes", config.body))
-                if number in (0, answer.data.metadata.version):  # a write may have replaced it meanwhile
-                    return answer
+                response = await self._configs.get_response(
+                    request.call, application, name, (), encode_config_answer, reveal=reveal
+                )
+                config = _config_answer_decoder.decode(cast("bytes", response.body))
+                if number in (0, config.version):  # a write may have replaced it meanwhile
+                    return config
         version = await self._find_version(request, number)
         if version is None:
             raise VersionNotFound(f"{application}/{name} does not have this version")
         if version.state != "kept":
-            return _absent_version_response(request, {"data": None, "metadata": _version_metadata(version)})
-        old = await self._history.get_config_version(request.call, application, name, version.number, reveal=True)
-        return _kv_secret_answer(request, encode_config_answer(old))
+            return version
+        old = await self._history.get_config_version(request.call, application, name, version.number, reveal=reveal)
+        return _config_answer_decoder.decode(encode_config_answer(old))
 
     async def _find_version(self, request: Request, number: int) -> Version | None:
         """The version with this number, or the newest one for 0. None if the metadata does not list it, or if it is current."""
@@ -164,10 +193,13 @@ def _absent_version_response(request: Request, data: object) -> Response:
     return Response(encode_json(msgspec.structs.asdict(openbao_answer(request, data)) | {"errors": []}), HTTPStatus.NOT_FOUND)
 
 
-def _kv_secret_answer(request: Request, body: bytes) -> schemas.Answer[schemas.KvSecret]:
-    config = _config_answer_decoder.decode(body)
+def _kv_secret_answer(request: Request, config: _NativeConfigAnswer) -> schemas.Answer[schemas.KvSecret]:
     secret = schemas.KvSecret(cast("dict[str, str]", config.properties), schemas.Metadata(config.version, config.updated_at))
-    answer = openbao_answer(request, secret)
+    return _config_answer(request, config, secret)
+
+
+def _config_answer(request: Request, config: _NativeConfigAnswer, data: T) -> schemas.Answer[T]:
+    answer = openbao_answer(request, data)
     answer.lease_duration = OPENBAO_AGENT_REFRESH_SECONDS
     if config.cached_at:
         warning = f"the SSO database cannot be reached, or has lost changes; this was current at {config.cached_at}"

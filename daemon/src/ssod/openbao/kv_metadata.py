@@ -110,13 +110,7 @@ class OpenBaoKvMetadataRoutes(KvEngineRoutes):
         have read `max_versions: 1` from an earlier release.
         """
         application = (await self._require_history(request)).application
-        if (
-            str(body.max_versions or 0) not in {"0", "1", str(application.history.versions)}
-            or not {body.cas_required, body.metadata_cas_required} <= {None, False, "false"}
-            or body.delete_version_after not in {None, 0, "0", "0s"}
-            or body.custom_metadata
-            or body.metadata_cas is not None
-        ):
+        if not body.changes_nothing(1, application.history.versions):
             raise OpenBaoFeatureNotSupported(
                 "a configuration has no settings of its own",
                 next_step=f"leave them out; the number of versions is `history` of application {application.name}",

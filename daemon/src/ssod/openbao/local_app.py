@@ -6,11 +6,10 @@ from ssod.api.connection_peer import LoopbackPeer, Peer
 from ssod.api.loopback_listener import LoopbackApp
 from ssod.api.request_parser import Headers
 from ssod.errors import Forbidden, UnknownCaller
-from ssod.openbao.app import OPENBAO_CLIENT_HEADERS, OpenBaoApp
+from ssod.openbao.app import LOGIN_PATH_PATTERN, OpenBaoApp, has_client_header
 
 # Clients request these paths before they have a token.
 _TOKENLESS_HEALTH_PATHS = frozenset({"/v1/sys/health", "/v1/sys/init", "/v1/sys/leader", "/v1/sys/seal-status"})
-_OPENBAO_LOGIN_PATHS = frozenset({"/v1/auth/approle/login", "/v1/auth/cert/login"})
 
 # Most proxies add one of these headers. Envoy, for example, adds only X-Forwarded-Proto.
 _PROXY_HEADERS = (b"x-forwarded-", b"forwarded", b"via", b"x-real-ip")
@@ -28,9 +27,9 @@ class LoopbackOpenBaoApp(OpenBaoApp, LoopbackApp):
         path = path.replace("//", "/")  # see _OPENBAO_PATH_PATTERN in app.py
         if path in _TOKENLESS_HEALTH_PATHS:
             return
-        if OPENBAO_CLIENT_HEADERS.isdisjoint(headers) and path not in _OPENBAO_LOGIN_PATHS:
+        if not has_client_header(headers) and not LOGIN_PATH_PATTERN.fullmatch(path):
             raise Forbidden(
-                "the request has neither X-Vault-Request nor X-Vault-Token, and so a web site may have sent it",
+                "the request has no X-Vault-Request, X-Vault-Token or Authorization: Bearer, and so a web site may have sent it",
                 next_step="give the client any word as its token, such as `none`",
             )
         if any(name.startswith(_PROXY_HEADERS) for name in headers):

@@ -43,6 +43,22 @@ class KvSecret(msgspec.Struct):
     metadata: Metadata
 
 
+class Subkeys(msgspec.Struct):
+    """The names of a secret's fields, without their values."""
+
+    subkeys: dict[str, None]
+    metadata: Metadata
+
+
+class EngineSettings(msgspec.Struct):
+    """`max_versions` is the limit of the application. It is 0 for the engine `secret`, which has all applications."""
+
+    max_versions: int
+    cas_required: bool = False
+    metadata_cas_required: bool = False
+    delete_version_after: str = "0s"
+
+
 class Keys(msgspec.Struct):
     keys: list[str]
 
@@ -70,7 +86,7 @@ class SecretMetadata(msgspec.Struct):
 
 
 class MetadataBody(msgspec.Struct):
-    """Settings of a secret. ssod has none, and accepts only those that change nothing."""
+    """Settings of a secret or an engine. ssod has none, and accepts only those that change nothing."""
 
     max_versions: int | str | None = None
     cas_required: bool | str | None = None
@@ -78,6 +94,16 @@ class MetadataBody(msgspec.Struct):
     custom_metadata: dict[str, str] | None = None
     metadata_cas: int | str | None = None
     metadata_cas_required: bool | str | None = None
+
+    def changes_nothing(self, *max_versions: int) -> bool:
+        """Whether all settings have their defaults, apart from one of these limits."""
+        return (
+            str(self.max_versions or 0) in map(str, (0, *max_versions))
+            and {self.cas_required, self.metadata_cas_required} <= {None, False, "false"}
+            and self.delete_version_after in {None, 0, "0", "0s"}
+            and not self.custom_metadata
+            and self.metadata_cas is None
+        )
 
 
 class Options(msgspec.Struct):
@@ -149,6 +175,13 @@ class Token(msgspec.Struct, kw_only=True):
     num_uses: int = 0
     orphan: bool = True
     renewable: bool = True
+
+
+class LoginBody(msgspec.Struct):
+    """`role_id` belongs to an AppRole, and `name` to a certificate. Both are ignored."""
+
+    role_id: str | None = None
+    name: str | None = None
 
 
 class Auth(msgspec.Struct, kw_only=True):

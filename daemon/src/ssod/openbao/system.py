@@ -8,11 +8,11 @@ from ssod.api.response import Response, json_response
 from ssod.api.route_spec import OPEN_TO_ANYBODY, QueryParameter
 from ssod.api.routing import route
 from ssod.core.durations import format_timestamp
-from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden
+from ssod.errors import ApplicationNotFound, DatabaseUnavailable, Forbidden, OpenBaoFeatureNotSupported
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.openbao import schemas
 from ssod.openbao.app import OpenBaoRoutes
-from ssod.openbao.parameters import HttpStatusWithBody, openbao_answer, requested_status
+from ssod.openbao.parameters import HttpStatusWithBody, lenient_body_decoder, openbao_answer, requested_status
 
 # Sent instead of a token, because the connection identifies the caller.
 PLACEHOLDER_OPENBAO_TOKEN = "none-needed"  # noqa: S105
@@ -22,6 +22,8 @@ HEALTH_ACTIVE_CODE_PARAMETER = QueryParameter(
     "activecode", HttpStatusWithBody, "The status when this server can decrypt, in place of 200."
 )
 HEALTH_SEALED_CODE_PARAMETER = QueryParameter("sealedcode", HttpStatusWithBody, "The status when it cannot, in place of 503.")
+
+_decode_login_body = lenient_body_decoder(schemas.LoginBody)
 
 
 class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
@@ -92,6 +94,22 @@ class OpenBaoSystemRoutes(ServiceBase, OpenBaoRoutes):
             metadata={"cert_name": name, "common_name": name},
         )
         return schemas.LoggedIn(request_id=request.call.tracking_id, auth=auth)
+
+    @route(
+        "POST",
+        "/v1/auth/{mount}/login",
+        "The same for an AppRole or a certificate at any mount",
+        OPEN_TO_ANYBODY,
+        body=schemas.LoginBody,
+    )
+    def log_in_at_mount(self, request: Request) -> schemas.LoggedIn:
+        """Refuse other methods, because a program may take a successful login for proof that somebody's JWT is valid."""
+        body, others = _decode_login_body(request.body)
+        if others and body.role_id is None:
+            raise OpenBaoFeatureNotSupported(
+                "this method of login is not supported", next_step="use an AppRole or a token, with any word"
+            )
+        return self.log_in(request)
 
     @route(
         "GET",
