@@ -76,8 +76,9 @@ jobs:
       fail-fast: false
       matrix:
         # Every scenario that neither `scripts/test ci` nor `package` runs in full.
-        scenario: [acme, clients, cluster, cluster_members, cluster_upgrade, database_pair, distributions, hosts, installation, interrupted,
-                   interrupted_member, lost_database, monitoring, patroni, restore, runner, servers, snapshots, standby_promotion, store, upgrade]
+        scenario: [acme, clients, cluster, cluster_members, cluster_upgrade, database_cluster, database_pair, distributions, hosts,
+                   installation, interrupted, interrupted_member, lost_database, monitoring, patroni, restore, runner, servers, snapshots,
+                   standby_promotion, store, upgrade]
     steps:
       - uses: actions/checkout@v7
         with: {fetch-depth: 0, persist-credentials: false}

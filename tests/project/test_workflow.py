@@ -11,13 +11,13 @@ from pathlib import Path
 import yaml
 
 PROJECT = Path(__file__).parents[2]
-IN_CI = ["database_cluster"]  # of standby_promotion, it leaves out the slow tests
 
 
-def test_each_scenario_runs_either_in_ci_or_nightly() -> None:
+def test_each_scenario_runs_in_full_every_night() -> None:
+    """`scripts/test ci` does not count, because it leaves out the slow tests."""
     workflow = yaml.safe_load((PROJECT / ".github/workflows/test.yml").read_text())
     nightly = workflow["jobs"]["nightly"]["strategy"]["matrix"]["scenario"]
     scenarios = [file.parent.name for file in PROJECT.glob("molecule/*/molecule.yml")]
     assert "package" in workflow["jobs"]["parts"]["strategy"]["matrix"]["part"], "it runs the scenario default"
     assert "molecule test -s containers" in workflow["jobs"]["containers"]["steps"][-1]["run"]
-    assert sorted([*nightly, *IN_CI, "default", "containers"]) == sorted(scenarios)
+    assert sorted([*nightly, "default", "containers"]) == sorted(scenarios)
