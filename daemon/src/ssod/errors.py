@@ -36,6 +36,7 @@ SsodError
 ├── Unavailable                503  a temporary problem
 │   ├── MasterLost, NoKeyring, NotBackedUp
 │   ├── DatabaseUnavailable, DatabaseRolledBack, MastershipUnconfirmed
+│   ├── ServerTooSlow               a DatabaseUnavailable for which this host is to blame
 │   ├── ServerBusy                  too many large requests at the moment
 │   ├── SnapshotFailed              a snapshot could not be made, copied or fetched
 │   └── AuditUnavailable
@@ -375,6 +376,11 @@ class NotBackedUp(Unavailable):
 
 class DatabaseUnavailable(Unavailable):
     problem, title = "database-unavailable", "the SSO database cannot be reached"
+
+
+class ServerTooSlow(DatabaseUnavailable):
+    title = "this server is too slow"
+    default_next_step = "repeat this. If it fails again, find out what takes this host's CPU time, or use another server"
 
 
 class DatabaseRolledBack(Unavailable):

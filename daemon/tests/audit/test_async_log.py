@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import shutil
 import threading
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -114,6 +115,26 @@ def test_requests_are_refused_while_the_disk_hangs(tmp_path: Path) -> None:
         assert await log.told.get() is None
         assert "fourth" in await log.act("fourth")
         assert [line.subject for line in log.audit.recent_lines] == ["first", "fourth"]
+
+    asyncio.run(scenario())
+
+
+def test_busy_host_is_not_taken_for_a_hanging_disk(tmp_path: Path) -> None:
+    class BusyFile(AuditWriter):
+        def write(self, lines: Sequence[AuditLine]) -> None:
+            end = time.monotonic() + 1.0
+            while time.monotonic() < end:
+                pass
+            super().write(lines)
+
+    async def scenario() -> None:
+        problems: list[object] = []
+        audit = AuditLog(
+            BusyFile(str(tmp_path / "audit.log"), tmp_path / "anchor", reserve=0), problems.append, problems.append, 0.5
+        )
+        audit.record(CALL, "change", "first")
+        await audit_barrier.wait_for_audit_lines()
+        assert ([line.subject for line in audit.recent_lines], problems) == (["first"], [])
 
     asyncio.run(scenario())
 

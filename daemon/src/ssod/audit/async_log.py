@@ -126,11 +126,14 @@ class AuditLog:
         self._log_warnings()
 
     def _check_write_timeout(self) -> None:
-        """Give up after several checks, not after one long wait: if this process itself was paused, only one check is late."""
+        """Give up after several checks, not after one long wait: if this process itself was paused, only one check is late.
+
+        A thread that waits for the disk uses no CPU time. If it has used some, only this host is slow.
+        """
         self._timer = None
         if self._writing is None:
             return
-        self._ticks += 1
+        self._ticks = 1 if self._thread.clock.lap() else self._ticks + 1
         if self._ticks > CHECKS_PER_WRITE_TIMEOUT:
             self._fail_pending()
         else:
@@ -167,7 +170,7 @@ class AuditLog:
         checking = asyncio.ensure_future(self._thread.call(self._file.check_writable))
         for _unused in range(CHECKS_PER_WRITE_TIMEOUT + 1):  # several short waits, for the reason in `_check_write_timeout`
             await asyncio.wait({checking}, timeout=self._timeout / CHECKS_PER_WRITE_TIMEOUT)
-        if not checking.done():
+        if not checking.done() and self._writing is None:  # otherwise, it waits behind a write, which has its own limit
             self._set_problem(self._timeout_problem)
         self._set_problem(await checking)
         self._checked_at = time.monotonic()

@@ -1,10 +1,12 @@
 """Stops the transactions of a call that has timed out. They could otherwise undo a change that its caller has made since."""
 
+import threading
 from collections.abc import Callable
 from contextvars import ContextVar
 from typing import TypeVar
 
 from ssod.errors import DatabaseUnavailable
+from ssod.system.thread_clock import ThreadClock
 
 T = TypeVar("T")
 
@@ -13,8 +15,11 @@ class AbandonableCall:
     """A database call that its caller can give up. One thread runs it, and another one may set `is_abandoned`."""
 
     is_abandoned = False
+    # None while the call waits for a thread.
+    clock: ThreadClock | None = None
 
     def run(self, function: Callable[[], T]) -> T:
+        self.clock = ThreadClock(threading.current_thread())
         token = _RUNNING_CALL.set(self)
         try:
             return function()

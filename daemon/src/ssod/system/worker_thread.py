@@ -9,6 +9,8 @@ from queue import SimpleQueue
 from threading import Thread
 from typing import TypeVar
 
+from ssod.system.thread_clock import ThreadClock
+
 T = TypeVar("T")
 
 
@@ -19,7 +21,9 @@ class WorkerThread:
         # Python's global lock, and the thread would have to wait again. A write to the descriptor releases this lock.
         self._wakeup_fd = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_SEMAPHORE)
         # `daemon`: the process can end while this thread still waits for a disk.
-        Thread(target=self._run, name=name, daemon=True).start()
+        thread = Thread(target=self._run, name=name, daemon=True)
+        thread.start()
+        self.clock = ThreadClock(thread)
 
     def _run(self) -> None:
         for task in iter(self._wait_for_next_task, None):
