@@ -281,7 +281,7 @@ import re
 import time
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodError, SsodRefusal
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import DEFAULT_API_TIMEOUT_SECONDS, SsodClient, SsodError, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._api.module import ChangePlan, Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._api.views import application_view
 from ansible_collections.holdfast.sso.plugins.module_utils._store.principals import exclude_principals, warn_about_unknown_principals
@@ -326,6 +326,8 @@ OPTIONAL_APPLICATION_FIELDS = ("enabled", "type")
 # Each conflict means that another task has made its change.
 MAX_CONFLICTS = 500
 PRINCIPAL = re.compile(r"(group|user|certificate):[^*]+")
+# The time to delete data grows with its amount. ssod answers earlier if the database stops answering.
+DELETION_TIMEOUT_SECONDS = 3600.0
 
 
 def absent_application_view(name: str) -> Fields:
@@ -361,6 +363,10 @@ class ApplicationChange:
         self._params = params
         self.summary: Fields = {"changes": [], "destroys": []}
 
+    @property
+    def _timeout(self) -> float:
+        return DELETION_TIMEOUT_SECONDS if self.summary["destroys"] else DEFAULT_API_TIMEOUT_SECONDS
+
     def plan(self) -> ChangePlan:
         """Get the plan. If the change would be refused, this fails too, so that check mode is correct."""
         if self._params["state"] == "absent":
@@ -378,13 +384,14 @@ class ApplicationChange:
         return self._put(dry_run=False)
 
     def _put(self, dry_run: bool) -> Fields:
-        response = self._api.put("applications", self._before["name"], body=application_request_body(self._before, self._params), dry_run=dry_run)
+        body = application_request_body(self._before, self._params)
+        response = self._api.put("applications", self._before["name"], body=body, timeout=self._timeout, dry_run=dry_run)
         self.summary = response.pop("plan")
         return application_view(response)
 
     def _delete(self, dry_run: bool) -> list[str]:
         with_data = self._params["data_loss"] == "accept"
-        return self._api.delete("applications", self._before["name"], with_data=with_data, dry_run=dry_run)["destroys"]
+        return self._api.delete("applications", self._before["name"], timeout=self._timeout, with_data=with_data, dry_run=dry_run)["destroys"]
 
 
 def find_application(api: SsodClient, name: str) -> Fields:

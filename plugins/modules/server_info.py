@@ -133,6 +133,12 @@ forgotten_changes:
   returned: success
   type: dict
   version_added: 0.3.0
+unfinished_deletions:
+  description: A sentence for each application that is partly deleted, because a deletion still runs or was interrupted.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.6.0
 standbys:
   description: For each standby, its C(name), whether it is C(fit) to become the master, and the C(reasons) why not. V(none) except on the master.
   returned: success

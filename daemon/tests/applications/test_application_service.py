@@ -269,8 +269,9 @@ def test_data_left_by_an_interrupted_deletion_cannot_be_read(run: Run, fail_at: 
         async def twice(act: Callable[[ApplicationService], Awaitable[object]], refused: Callable[[], Awaitable[None]]) -> None:
             executor = FailingExecutor(fail_at)
             use = ApplicationService(replace(m1.context, executor=executor), much)
-            with pytest.raises(DatabaseUnavailable):
+            with pytest.raises(DatabaseUnavailable) as interruption:
                 await act(use)
+            assert "partly deleted" in interruption.value.conditions[-1]
             await refused()
             await act(use)
             executor.close()

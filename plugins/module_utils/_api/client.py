@@ -127,11 +127,11 @@ class SsodClient:
     def post(self, *segments: str, body: t.Mapping[str, t.Any], timeout: float = DEFAULT_API_TIMEOUT_SECONDS, **flags: bool) -> dict[str, t.Any]:
         return self._request("POST", segments, body=body, query=_flags_to_query(flags), timeout=timeout)
 
-    def put(self, *segments: str, body: t.Mapping[str, t.Any], **flags: bool) -> dict[str, t.Any]:
-        return self._request("PUT", segments, body=body, query=_flags_to_query(flags))
+    def put(self, *segments: str, body: t.Mapping[str, t.Any], timeout: float = DEFAULT_API_TIMEOUT_SECONDS, **flags: bool) -> dict[str, t.Any]:
+        return self._request("PUT", segments, body=body, query=_flags_to_query(flags), timeout=timeout)
 
-    def delete(self, *segments: str, **flags: bool) -> dict[str, t.Any]:
-        return self._request("DELETE", segments, query=_flags_to_query(flags))
+    def delete(self, *segments: str, timeout: float = DEFAULT_API_TIMEOUT_SECONDS, **flags: bool) -> dict[str, t.Any]:
+        return self._request("DELETE", segments, query=_flags_to_query(flags), timeout=timeout)
 
     def _request(
         self,

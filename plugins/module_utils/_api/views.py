@@ -51,6 +51,7 @@ def status_view(response: t.Mapping[str, t.Any]) -> Fields:
         "snapshots": response.get("snapshots"),
         "local_copy": response.get("local_copy"),
         "forgotten_changes": response.get("forgotten_changes"),
+        "unfinished_deletions": response.get("unfinished_deletions", []),
     }
 
 

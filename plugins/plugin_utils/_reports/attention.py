@@ -96,6 +96,7 @@ def _environment_concerns(info: Fields) -> t.Iterator[str]:
         yield f"the sort order of the SSO database has changed: {problem}"
     if (info["forgotten_changes"] or {}).get("count"):
         yield "a value has been pending for more than a day: see docs/guide/change-a-password.md"
+    yield from info["unfinished_deletions"]
     yield from (f"{each['name']} cannot become the master: {'; '.join(each['reasons'])}" for each in info["standbys"] or () if not each["fit"])
     yield from (f"no standby would take over: {each}" for each in (info["takeovers"] or {}).get("prevented", ()))
 

@@ -76,6 +76,7 @@ def _describe_environment(status: Status) -> t.Iterator[str]:
         yield f"SORT ORDER CHANGED: {problem}"
     for value in status.part("forgotten_changes").get("values", ()):
         yield f"PENDING: {value['application']}/{value['name']} has had a pending value since {value['staged_at']}. See docs/guide/change-a-password.md"
+    yield from (f"PARTLY DELETED: {each}" for each in status.best.get("unfinished_deletions", ()))
 
 
 def _describe_outage(status: Status) -> t.Iterator[str]:

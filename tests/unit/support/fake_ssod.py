@@ -204,6 +204,7 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "snapshots": None,
             "local_copy": None,
             "forgotten_changes": {"count": 0, "values": []},
+            "unfinished_deletions": [],
             "rights": {"checked": True, "ever_checked": True, "rejected": len(self.state["unsigned"]), "put_back": 0, "sentence": None},
         }
 

@@ -40,6 +40,8 @@ class PolicyCache:
         self.revocation_list = revocation_list
         self._executor = executor
         self.applications: dict[str, Application] | None = None  # None until the first read
+        # The applications whose data is marked for deletion, with the marked fields.
+        self.partly_deleted: dict[str, Application] = {}
         self._stamps: dict[str, int] = {}
         self._next_reload_at = float("-inf")
         # Reloads are numbered. `_reloads_started` is the number of the newest one, and `_reloads_running` is how many are running.
@@ -183,12 +185,17 @@ class PolicyCache:
             self.applications = {}
         cached = self.applications
         loaded = {each.name: each for each in (a.visible_to_callers for a in policy.applications) if each}
-        for name in cached.keys() | loaded.keys() | self.unchecked_applications if names is None else names:
+        marked = {each.name: each for each in policy.applications if each.deleting}
+        everything = (cached, loaded, self.unchecked_applications, self.partly_deleted, marked)
+        for name in set[str]().union(*everything) if names is None else names:
             if reload_number < max(self._applied_full_reload, self._applied_reload_by_name.get(name, 0)):
                 continue
             if names is not None:
                 self._applied_reload_by_name[name] = reload_number
             self.unchecked_applications.discard(name)
+            self.partly_deleted.pop(name, None)
+            if name in marked:
+                self.partly_deleted[name] = marked[name]
             self._stamps[name] = policy.stamps.get(name, 0)
             if name not in loaded:
                 cached.pop(name, None)

@@ -171,6 +171,13 @@ def only_takes_away(before: Application, desired: Application) -> bool:
     return rest is not None and not describe_application_changes(parse_application(rest), desired)
 
 
+def describe_unfinished_deletion(application: Application) -> str:
+    """For an application whose data is marked for deletion."""
+    if application.visible_to_callers is None:
+        return f"application {application.name} is partly deleted, and serves nothing"
+    return f"the values of {', '.join(application.deleting)} in application {application.name} are partly deleted, and not served"
+
+
 def describe_data_deletions(counts: ApplicationUsageCounts) -> list[str]:
     return [
         f"{_pluralize(count, noun)} {'is' if count == 1 else 'are'} deleted"

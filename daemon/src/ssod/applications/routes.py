@@ -12,8 +12,9 @@ from ssod.api.route_spec import (
     QueryParameter,
 )
 from ssod.api.routing import RouteGroup, route
-from ssod.applications.plan import ApplicationSpec
+from ssod.applications.plan import ApplicationSpec, describe_unfinished_deletion
 from ssod.applications.service import ApplicationService
+from ssod.core.ha.hints import HINT_FINISH_DELETION
 from ssod.db.records import Application
 from ssod.errors import (
     ApplicationIncomplete,
@@ -105,4 +106,7 @@ def _application_answer(application: Application) -> schemas.Application:
         type=application.type,
         flags=application.flags,
         history=application.history,
+        unfinished_deletion=f"{describe_unfinished_deletion(application)}: {HINT_FINISH_DELETION}"
+        if application.deleting
+        else msgspec.UNSET,
     )

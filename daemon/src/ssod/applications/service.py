@@ -1,5 +1,7 @@
 """Creates, changes and deletes applications: their type, their fields, and who may use them."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 
 from ssod.access.authorizer import Permit
@@ -9,6 +11,7 @@ from ssod.applications.plan import (
     ApplicationSpec,
     describe_data_deletions,
     describe_long_lists,
+    describe_unfinished_deletion,
     may_stay_without_users,
     only_takes_away,
     plan_application_change,
@@ -24,10 +27,19 @@ from ssod.common.ports import Call
 from ssod.common.replanner import Replanner
 from ssod.core.access import Caller, check_principal, reject_joined_principals
 from ssod.core.names import require_valid_name
-from ssod.db.records import Application, ApplicationUsage, ApplicationUsageCounts
-from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DatabaseRolledBack, InvalidValue, WouldLoseData
+from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts
+from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DatabaseRolledBack, InvalidValue, Unavailable, WouldLoseData
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.applications import ApplicationType, Plan
+
+
+@contextmanager
+def _reporting_interruption(marked: Application) -> Iterator[None]:
+    try:
+        yield
+    except Unavailable as error:
+        error.conditions = (*error.conditions, f"{describe_unfinished_deletion(marked)}: repeat this to finish the deletion")
+        raise
 
 
 class ApplicationService(ServiceBase):
@@ -151,8 +163,9 @@ class ApplicationService(ServiceBase):
         put = partial(self._repository.put, after, author=self._author(permit), restored=restored)
         application = await self._executor(put, after.version, usage)
         while application.deleting:
-            await self._delete_marked_data(permit, after.name)
-            application = await self._executor(put, application.version, cleared=application.deleting)
+            with _reporting_interruption(application):
+                await self._delete_marked_data(permit, after.name)
+                application = await self._executor(put, application.version, cleared=application.deleting)
         permit.audit_new_version(after.name, application.version, changed_properties(before, after))
         await self._policy.reload_after_change([after.name])
         return application
@@ -212,7 +225,8 @@ class ApplicationService(ServiceBase):
             permit.audit("delete application", name)
             gone = await self._executor(self._repository.delete, name, with_data=with_data, author=author)
             while not gone:
-                await self._delete_marked_data(permit, name)
-                gone = await self._executor(self._repository.delete, name, with_data=True, resume=True, author=author)
+                with _reporting_interruption(application._replace(deleting=(ALL_DATA_MARKER,))):
+                    await self._delete_marked_data(permit, name)
+                    gone = await self._executor(self._repository.delete, name, with_data=True, resume=True, author=author)
             await self._policy.reload_after_change([name])
         return describe_data_deletions(counts)

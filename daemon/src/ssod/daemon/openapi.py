@@ -52,9 +52,10 @@ class _OpenApiSchemas:
             kinds += [*spec.other_answers.values(), *(query.kind for query in spec.query)]
             kinds += [kind for kind in (spec.answer, spec.body) if kind is not None]
         schemas, components = msgspec.json.schema_components(kinds, ref_template=_SCHEMA_REF_TEMPLATE)
-        answers = _subclass_names(ApiAnswer)
+        answers = _subclasses_by_name(ApiAnswer)
         self.components = {
-            name: _mark_all_fields_required(schema) if name in answers else schema for name, schema in components.items()
+            name: _mark_all_fields_required(schema, answers[name]) if name in answers else schema
+            for name, schema in components.items()
         }
         self._schemas = list(zip(kinds, schemas, strict=True))
 
@@ -66,14 +67,15 @@ class _OpenApiSchemas:
         return {media: {"schema": self.schema_for_type(kind)}}
 
 
-def _subclass_names(kind: type[ApiAnswer]) -> set[str]:
-    return {kind.__name__}.union(*map(_subclass_names, kind.__subclasses__()))
+def _subclasses_by_name(kind: type[ApiAnswer]) -> dict[str, type[ApiAnswer]]:
+    return {kind.__name__: kind} | {name: one for each in kind.__subclasses__() for name, one in _subclasses_by_name(each).items()}
 
 
-def _mark_all_fields_required(schema: dict[str, Any]) -> dict[str, Any]:
-    """The schema of an answer: ssod sends all of its fields, and no others. So none has a default."""
+def _mark_all_fields_required(schema: dict[str, Any], kind: type[ApiAnswer]) -> dict[str, Any]:
+    """The schema of an answer: ssod sends all of its fields that cannot be unset, and no others. So none has a default."""
     properties = {name: {key: it for key, it in field.items() if key != "default"} for name, field in schema["properties"].items()}
-    return {**schema, "properties": properties, "required": list(properties), "additionalProperties": False}
+    required = [each.encode_name for each in msgspec.structs.fields(kind) if each.default is not msgspec.UNSET]
+    return {**schema, "properties": properties, "required": required, "additionalProperties": False}
 
 
 def _build_openapi_operation(route: Route, kinds: _OpenApiSchemas) -> dict[str, Any]:

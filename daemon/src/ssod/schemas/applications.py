@@ -66,6 +66,8 @@ class Application(ApiAnswer, frozen=True, kw_only=True):
     type: Annotated[ApplicationType, EXTENSIBLE_ENUM_MARKER] = ApplicationType.CONFIG_STORE
     flags: Flags = Flags()
     history: HistoryLimits = DEFAULT_HISTORY_LIMITS
+    # Usually left out, because programs send this answer back to change the application.
+    unfinished_deletion: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class Applications(ApiAnswer, frozen=True, kw_only=True):

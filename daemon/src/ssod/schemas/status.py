@@ -158,6 +158,7 @@ class Status(ApiAnswer, frozen=True, kw_only=True):
     snapshots: SnapshotStatus | None = None
     local_copy: LocalCopy | None = None
     forgotten_changes: ForgottenChanges = msgspec.field(default_factory=ForgottenChanges)
+    unfinished_deletions: list[str] = []
 
 
 def describe_copy_concerns(status: Status) -> list[str]:

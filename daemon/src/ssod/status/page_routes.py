@@ -49,6 +49,7 @@ class StatusPageRoutes(ServiceBase, RouteGroup):
         snapshots = describe_concerns(status.snapshots.places, status.snapshots.loss) if status.snapshots is not None else None
         concerns = unfit + [each for each in (snapshots, status.database.collation_problem) if each]
         concerns += describe_copy_concerns(status) + describe_forgotten_changes(status.forgotten_changes)
+        concerns += status.unfinished_deletions
         if not status.database.reachable:
             concerns.append(f"if the SSO database is lost, {describe_way_back(status.database)}")
         if status.environment is not None and is_backup_file_lost(status.environment.backup_file):

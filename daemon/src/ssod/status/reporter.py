@@ -3,16 +3,19 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import cast
+from functools import partial
+from typing import Any, cast
 
 from msgspec.structs import replace
 
 from ssod import __version__
+from ssod.applications.plan import describe_unfinished_deletion
 from ssod.common.ports import HEALTH_CHECK_TIMEOUT
 from ssod.core.access import Caller
 from ssod.core.backups import is_backup_file_lost
 from ssod.core.durations import format_timestamp, format_unix_time
 from ssod.core.ha.health_messages import days_until_expiry
+from ssod.core.ha.hints import HINT_FINISH_DELETION
 from ssod.core.ha.state import Mastership
 from ssod.core.rights import PUT_BACK_CAUSES
 from ssod.db.collation import find_collation_problem
@@ -37,6 +40,18 @@ from ssod.servers.states import ServerStates
 from ssod.snapshots.monitor import SnapshotMonitor
 from ssod.status.backup_file import BackupFileCheck
 from ssod.system.tls import TlsIdentity
+
+# A read for the status waits this long for the one before it (seconds). That may need a table that is locked.
+TURN_SECONDS = 0.2
+
+
+async def _run_in_turn(*reads: Callable[[], Awaitable[Any]]) -> list[Any]:
+    """An idle server keeps two connections to the database, so reads at the same time would each need a login."""
+    running = []
+    for read in reads:
+        running.append(asyncio.ensure_future(read()))
+        await asyncio.wait(running[-1:], timeout=TURN_SECONDS)
+    return await asyncio.gather(*running)
 
 
 class StatusReporter(ServiceBase):
@@ -76,15 +91,25 @@ class StatusReporter(ServiceBase):
         await self._node_sync.sync_if_stale(reports=True)
         if self._node.view.environment is None:  # do not wait a second time for a database that does not answer
             return await self.build_status()
-        schema_fits, forgotten, *_unused = await asyncio.gather(
-            self._check_schema(),
-            self._check_pending_values(caller),
-            self._refresh_takeovers(),
-            self._rights.check_if_due(),
-            self._snapshots.try_refresh(),
-            self._check_collation(),
+        schema_fits, forgotten, *_unused = await _run_in_turn(
+            self._check_schema,
+            partial(self._check_pending_values, caller),
+            self._refresh_takeovers,
+            self._snapshots.try_refresh,
+            self._check_collation,
+            self._rights.check_if_due,
         )
-        return replace(await self.build_status(schema_fits), forgotten_changes=forgotten)
+        status = await self.build_status(schema_fits)
+        return replace(status, forgotten_changes=forgotten, unfinished_deletions=self._describe_deletions(caller))
+
+    def _describe_deletions(self, caller: Caller) -> list[str]:
+        sentences = (
+            f"{describe_unfinished_deletion(each)}: {HINT_FINISH_DELETION}"
+            if self._authorizer.has_right(caller, "read application", each)
+            else "an application is partly deleted: an SSO administrator sees which one"
+            for each in self._policy.partly_deleted.values()
+        )
+        return sorted(set(sentences))
 
     async def _check_pending_values(self, caller: Caller) -> ForgottenChanges:
         with suppress(DatabaseUnavailable, TimeoutError):

@@ -22,6 +22,8 @@ GET_TIMEOUT_SECONDS = 15.0
 # The time limit for a change (seconds). Even the slowest changes take much less: activating a master, which waits for other
 # servers, and encrypting a backup with a passphrase.
 CHANGE_TIMEOUT_SECONDS = 180.0
+# The same for a change whose time grows with the data. ssod answers earlier if the database stops answering.
+BULK_CHANGE_TIMEOUT_SECONDS = 3600.0
 # A whole batch of the largest values is smaller than this. A larger answer cannot come from ssod.
 MAX_RESPONSE_BYTES = 256 * 1024 * 1024
 # An attempt conflicts only if another write has succeeded. So this limit ends only a loop with a server that contradicts itself.
@@ -139,19 +141,22 @@ class SsodClient:
             method, f"{path}{'&' if '?' in path else '?'}dry_run=true", body, response_type, timeout=CHANGE_TIMEOUT_SECONDS
         )
 
-    def post_long_change(self, path: str, body: Body, response_type: type[T], step: ChangeStep, timeout: float) -> Response[T]:
-        """Like `send_change`, for work whose time grows with the data."""
-        with self._steps.track(step):
-            return self._request("POST", path, body, response_type, timeout=timeout, step=step)
-
-    def send_change(
-        self, method: str, path: str, body: Body, response_type: type[T], step: ChangeStep, *, dry_run: bool = False
+    def send_change(  # noqa: PLR0913  a request has these parts
+        self,
+        method: str,
+        path: str,
+        body: Body,
+        response_type: type[T],
+        step: ChangeStep,
+        *,
+        dry_run: bool = False,
+        timeout: float = CHANGE_TIMEOUT_SECONDS,
     ) -> Response[T]:
         """Send a request that changes something, and record it as `step`. With `dry_run`, this is a `preview_change`."""
         if dry_run:
             return self.preview_change(method, path, body, response_type)
         with self._steps.track(step):
-            return self._request(method, path, body, response_type, timeout=CHANGE_TIMEOUT_SECONDS, step=step)
+            return self._request(method, path, body, response_type, timeout=timeout, step=step)
 
     def _request(
         self, method: str, path: str, body: Body, response_type: type[T], *, timeout: float, step: ChangeStep | None = None

@@ -154,7 +154,7 @@ def applications_table(listing: Applications) -> Table:
             [
                 application.name,
                 application.type,
-                format_yes_no(application.enabled),
+                "PARTLY DELETED" if application.unfinished_deletion else format_yes_no(application.enabled),
                 _format_field_names(application),
                 format_number(application.version),
                 application.description,
@@ -168,6 +168,7 @@ def application_table(application: Application) -> Table:
     return key_value_table(
         [
             ("application", application.name),
+            *([("PARTLY DELETED", application.unfinished_deletion)] if application.unfinished_deletion else []),
             ("description", application.description),
             ("contact", application.contact),
             ("type", application.type),

@@ -7,7 +7,7 @@ from typing import Annotated
 import msgspec
 import typer
 
-from ssod.cli.common.client import SsodClient, api_path, repeat_on_conflict
+from ssod.cli.common.client import BULK_CHANGE_TIMEOUT_SECONDS, CHANGE_TIMEOUT_SECONDS, SsodClient, api_path, repeat_on_conflict
 from ssod.cli.common.errors import ProblemError, UsageError
 from ssod.cli.common.json_input import read_json_object
 from ssod.cli.common.options import ApplicationName, AsJson, DryRun, IfVersion, Yes, path_argument
@@ -95,6 +95,7 @@ def _application_put_body(document: dict[str, object], name: str) -> dict[str, o
             f"the JSON describes an application other than {name}; nothing was changed",
             next_step="remove its `name`, or name that application in the command",
         )
+    body.pop("unfinished_deletion", None)
     if "version" in body:
         body.setdefault("if_version", body.pop("version"))
     return body
@@ -103,7 +104,8 @@ def _application_put_body(document: dict[str, object], name: str) -> dict[str, o
 def _put_application(client: SsodClient, name: str, body: dict[str, object], *, dry_run: bool, as_json: bool) -> None:
     path = api_path("applications", name)
     step = ChangeStep(f"application {name} was written", f"ssoctl application show {name}")
-    response = client.send_change("PUT", path, body, ApplicationWritten, step, dry_run=dry_run)
+    timeout = BULK_CHANGE_TIMEOUT_SECONDS if body.get("data_loss") == "accept" else CHANGE_TIMEOUT_SECONDS
+    response = client.send_change("PUT", path, body, ApplicationWritten, step, dry_run=dry_run, timeout=timeout)
     warn_of_unknown_principals([*response.document.administrators, *response.document.users])
     if as_json:
         print_indented_json(response.raw)
@@ -198,7 +200,9 @@ def delete(
     if not dry_run:
         confirm(f"delete application {name}{' and all the data it has' if with_data else ''}: {undo}", yes=yes)
     step = ChangeStep(f"application {name} was deleted", f"ssoctl application show {name}")
-    response = client.send_change("DELETE", path, None, ApplicationDeleted, step, dry_run=dry_run)
+    response = client.send_change(
+        "DELETE", path, None, ApplicationDeleted, step, dry_run=dry_run, timeout=BULK_CHANGE_TIMEOUT_SECONDS
+    )
     if as_json:
         print_indented_json(response.raw)
         return

@@ -4,7 +4,7 @@ from typing import Annotated
 
 import typer
 
-from ssod.cli.common.client import api_path
+from ssod.cli.common.client import BULK_CHANGE_TIMEOUT_SECONDS, api_path
 from ssod.cli.common.errors import CliError
 from ssod.cli.common.options import AsJson, DryRun
 from ssod.cli.common.output import echo, print_indented_json
@@ -15,9 +15,6 @@ from ssod.core.write_back import NewerRowsChoice
 from ssod.schemas.local_copy import NewerRows
 from ssod.schemas.repair import Repaired
 from ssod.schemas.secret import Rotation
-
-# Each lost row takes a few milliseconds, and no later run repeats the report.
-REPAIR_TIMEOUT_SECONDS = 3600.0
 
 
 def repair(
@@ -41,9 +38,9 @@ def repair(
     body = {"dry_run": dry_run, **({"newer_rows": newer_rows} if newer_rows else {})}
     step = ChangeStep("the SSO database was repaired", "ssoctl status")
     if dry_run:
-        response = client.post_read_only(path, body, Repaired, REPAIR_TIMEOUT_SECONDS)
+        response = client.post_read_only(path, body, Repaired, BULK_CHANGE_TIMEOUT_SECONDS)
     else:
-        response = client.post_long_change(path, body, Repaired, step, REPAIR_TIMEOUT_SECONDS)
+        response = client.send_change("POST", path, body, Repaired, step, timeout=BULK_CHANGE_TIMEOUT_SECONDS)
     result = response.document
     if as_json:
         print_indented_json(response.raw)

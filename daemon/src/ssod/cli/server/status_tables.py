@@ -51,6 +51,7 @@ def status_table(status: Status, obstacles: Sequence[Obstacle] = ()) -> Table:
     rows += _rights_status_rows(status.rights) + _environment_status_rows(status) + _takeover_status_rows(status)
     rows += _snapshot_status_rows(status)
     rows += [("PENDING", each) for each in describe_forgotten_changes(status.forgotten_changes)]
+    rows += [("PARTLY DELETED", each) for each in status.unfinished_deletions]
     rows += [("NOT PROMOTABLE", f"{each.name}: {'; '.join(each.reasons)}") for each in status.standbys or [] if not each.fit]
     return key_value_table(rows)
 

@@ -22,6 +22,7 @@ HINT_FIX_DATABASE = "bring the database back; this server recovers by itself wit
 HINT_DATABASE_NOT_LISTENING = (
     f"{HINT_FIX_DATABASE}. If PostgreSQL runs, it may have lost its settings, as after pg_upgradecluster: run site.yml"
 )
+HINT_FINISH_DELETION = "unless it still runs, repeat the command or task that began the deletion"
 HINT_SLOW_DATABASE = "find out why the database is slow or frozen (docs/runbooks/database-unreachable.md)"
 HINT_START_STANDBY = "start a standby or the master: this server then gets the keyring, and serves from its local copy"
 DATABASE_LOST_RUNBOOK = "docs/runbooks/database-lost.md"

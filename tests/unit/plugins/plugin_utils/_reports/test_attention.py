@@ -31,6 +31,7 @@ def server(mastership: str) -> dict[str, t.Any]:
         "snapshots": {"places": [PLACE], "loss": None},
         "local_copy": {"works": True, "problem": None, "warning": None, "newer_rows": 0},
         "forgotten_changes": {"count": 0},
+        "unfinished_deletions": [],
     }
 
 
@@ -87,6 +88,7 @@ def test_features_that_are_off_need_no_attention() -> None:
         ("m1.__sso_health.environment.disabled_at", "2026-11-23", "disabled"),
         ("m1.__sso_health.database.collation_problem", "glibc 2.41", "sort order"),
         ("m1.__sso_health.forgotten_changes.count", 1, "pending"),
+        ("m1.__sso_health.unfinished_deletions", ["application erp is partly deleted"], "erp is partly deleted"),
         ("m1.__sso_health.standbys", [{"name": "m2", "fit": False, "reasons": ["silent"]}], "m2 cannot become the master: silent"),
         ("m1.__sso_health.takeovers.prevented", ["paused"], "paused"),
         ("m1.__sso_health.snapshots.loss", {"sentence": "9 values are gone"}, "9 values are gone"),
