@@ -12,6 +12,7 @@ from ssod.applications.repository import require_expected_version
 from ssod.common.batcher import MAX_BATCH_ITEMS, Batcher
 from ssod.common.ports import Call
 from ssod.core.config_notes import NO_NOTES
+from ssod.core.config_size import require_config_size, size_of_encrypted
 from ssod.core.crypto.keyring import Keyring, RandomBytesSource
 from ssod.core.crypto.places import config_place
 from ssod.core.field_dates import date_changes, next_dates, require_values_for_dates
@@ -33,6 +34,13 @@ def generate_values(values: Mapping[str, str], rules: Mapping[str, GenerationRul
     if both := sorted(values.keys() & rules.keys()):
         raise InvalidValue(f"these fields have a value, and are also to be generated: {', '.join(both)}", next_step="choose one")
     return {field: generate_value(field, rule, random) for field, rule in rules.items()}
+
+
+def _require_size(subject: str, stored: Mapping[str, bytes], values: Mapping[str, str], changes: Changes) -> None:
+    changed = set(changes.names)
+    kept = size_of_encrypted(each for field, each in stored.items() if field not in changed)
+    new = sum(len(each.encode()) for field, each in values.items() if field in changed)
+    require_config_size(subject, size_of_encrypted(stored.values()), kept + new)
 
 
 class ConfigWriter(ServiceBase):
@@ -74,6 +82,7 @@ class ConfigWriter(ServiceBase):
         if before is not None or not options.is_cas:  # only the transaction looks for a deleted version
             require_expected_version(f"configuration {subject}", version, options.if_version)
         changes = self._compare(permit, before, plaintexts, values, options)
+        _require_size(subject, before.envelopes if before else {}, values, changes)
         new_dates = self._compare_dates(before, changes, options) if options.dates else []
         if dry_run and before is None and options.generate:
             await self._executor(self._repository.check_generation, application, name)

@@ -40,8 +40,10 @@ MAX_REQUEST_BODY_BYTES: Final = _register_api_limit(16 << 20, "bytes", "the body
 # Ciphertexts are a third longer than their values. So this limit is higher: a client that has encrypted the values of the largest
 # body must be able to send their ciphertexts in one body too.
 MAX_CIPHERTEXT_BODY_BYTES: Final = _register_api_limit(
-    24 << 20, "bytes", "a body of ciphertexts, such as that of `decrypt` and `import`", "413 body-too-large"
+    24 << 20, "bytes", "a body of ciphertexts, such as that of `decrypt`", "413 body-too-large"
 )
+# This leaves room for a configuration that was stored before MAX_CONFIG_BYTES applied.
+MAX_IMPORT_BODY_BYTES: Final = _register_api_limit(96 << 20, "bytes", "the body of an import", "413 body-too-large")
 # `ssod` reads a body up to this size before it checks the sender's roles. For a larger body, it checks the roles first.
 MAX_BODY_BYTES_WITHOUT_ROLE: Final = _register_api_limit(
     64 << 10, "bytes", "the body of a request that needs no role", "413 body-too-large"
@@ -65,6 +67,12 @@ MAX_BATCH_ENTRIES: Final = _register_api_limit(
     1000, "entries", "the values or mappings in a batch, or the entries of one kind in an import"
 )
 MAX_FIELD_VALUE_LENGTH: Final = _register_api_limit(1 << 20, "characters", "a value in a configuration or in credentials")
+MAX_CONFIG_BYTES: Final = _register_api_limit(
+    MAX_REQUEST_BODY_BYTES,
+    "bytes",
+    "all values of a configuration, in UTF-8; a larger one that is stored or exported may stay, but not grow",
+    "422 invalid-value",
+)
 MIN_GENERATED_LENGTH: Final = 4
 MAX_GENERATED_LENGTH: Final = _register_api_limit(1024, "characters", "the `length` of a generated value", "422 invalid-value")
 MAX_APPLICATION_FIELDS: Final = _register_api_limit(1000, "entries", "the fields of an application")

@@ -3,7 +3,7 @@
 from ssod.api.handler import Request
 from ssod.api.route_spec import DRY_RUN_PARAMETER, WRITE_ERRORS, QueryParameter
 from ssod.api.routing import RouteGroup, route
-from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
+from ssod.core.limits import MAX_IMPORT_BODY_BYTES
 from ssod.errors import ImportRefused, InvalidValue, RowNotTrusted
 from ssod.export.document import ImportRequest, StorePage
 from ssod.export.exporter import StoreExporter
@@ -39,7 +39,7 @@ class ExportRoutes(RouteGroup):
         "import store",
         query=(DRY_RUN_PARAMETER, REPLACE_PARAMETER, WITH_RIGHTS_PARAMETER, WITH_OLD_PASSWORDS_PARAMETER),
         problems=(ImportRefused, *WRITE_ERRORS),
-        max_body_bytes=MAX_CIPHERTEXT_BODY_BYTES,
+        max_body_bytes=MAX_IMPORT_BODY_BYTES,
     )
     async def import_store(self, request: Request, body: ImportRequest) -> Imported:
         return await self._importer.import_store(

@@ -11,6 +11,7 @@ from sqlalchemy import func, select, update
 from ssod.applications.ciphertexts import encrypt_fields
 from ssod.applications.config_repository import config_not_found_error
 from ssod.core.config_notes import ConfigNotes
+from ssod.core.config_size import require_config_size
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
 from ssod.core.field_dates import Dates, FieldDate, require_values_for_dates
@@ -162,6 +163,9 @@ class PendingRepository(Repository):
             fields = sorted(field for field, value in staging.values.items() if values.get(field) != value)
             if not fields:
                 raise InvalidValue(f"{key} has these values already", next_step="give the new ones")
+            require_config_size(
+                str(key), *(len("".join(each.values()).encode()) for each in (values, {**values, **staging.values}))
+            )
             require_values_for_dates(staging.dates, staging.values)
             pending = Pending(current.version, fields, int(context.now.timestamp()), staging.claim)
             options = WriteOptions(if_version=0, dates=staging.dates, notes=ConfigNotes(pending=pending))

@@ -18,7 +18,9 @@ from ssoctl_harness import Ssoctl
 from ssoctl_samples import ENVIRONMENT
 from waiting import press_ctrl_c
 
+from ssod.cli.common.errors import CommandRefused
 from ssod.cli.formats.csv_reader import InputLineError
+from ssod.cli.formats.export_format import EXPORT_FORMAT_ID, MAX_EXPORT_LINE_BYTES
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
 from ssod.cli.formats.export_writer import render_export
 from ssod.cli.formats.export_yaml import read_yaml_items
@@ -389,3 +391,11 @@ def test_import_limits_the_values_with_an_anchor_in_all_entries_together(monkeyp
     assert list(read_yaml_items(BytesIO("".join(["applications:\n", *entries[:2]]).encode())))
     with pytest.raises(InputLineError, match="the values with an anchor"):
         list(read_yaml_items(BytesIO("".join(["applications:\n", *entries]).encode())))
+
+
+@pytest.mark.medium
+def test_export_writes_no_entry_that_an_import_cannot_read() -> None:
+    entry = {"application": "app", "name": "huge", "ciphertexts": {"a": "x" * MAX_EXPORT_LINE_BYTES}}
+    page = dict.fromkeys(SECTIONS, ()) | {"format": EXPORT_FORMAT_ID, "environment_id": "e", "configs": [entry]}
+    with pytest.raises(CommandRefused, match="no import could read app/huge"):
+        list(render_export(iter([page])))

@@ -20,13 +20,10 @@ from ssod.cli.common.errors import UsageError
 from ssod.cli.common.files import STDIN_PATH, unreadable_file_error
 from ssod.cli.common.progress import ProgressCallback
 from ssod.cli.formats.csv_reader import InputLineError
-from ssod.cli.formats.export_format import EXPORT_FORMAT_ID, EXPORT_SECTIONS, Entry, ExportFileItem
+from ssod.cli.formats.export_format import EXPORT_FORMAT_ID, EXPORT_SECTIONS, MAX_EXPORT_LINE_BYTES, Entry, ExportFileItem
 from ssod.core.import_selection import describe_unmatched_selectors, entry_selectors
-from ssod.core.limits import MAX_CIPHERTEXT_BODY_BYTES
 from ssod.errors import MSGSPEC_DECODE_ERRORS
 
-# The longest line in an export (bytes). This is more than the limit of a request, because an export adds spaces to each entry.
-MAX_EXPORT_LINE_BYTES = MAX_CIPHERTEXT_BODY_BYTES + (2 << 20)
 # A file with more members than this, besides the lists of entries, is not an exported store.
 MAX_NON_SECTION_KEYS = 10
 # Report progress after this many entries.

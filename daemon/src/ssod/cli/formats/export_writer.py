@@ -6,7 +6,9 @@ from collections.abc import Iterable, Iterator
 from itertools import chain, groupby
 from typing import Any
 
-from ssod.cli.formats.export_format import EXPORT_SECTIONS
+from ssod.cli.common.errors import CommandRefused
+from ssod.cli.formats.export_format import EXPORT_SECTIONS, MAX_EXPORT_LINE_BYTES, Entry
+from ssod.core.limits import MAX_CONFIG_BYTES, format_byte_size
 
 _EXPORT_FILE_HEADER = """\
 # A store of Holdfast. Its values are encrypted. Only the environment's master secret decrypts them, and only under the same names.
@@ -29,8 +31,18 @@ def render_export(pages: Iterator[Page]) -> Iterator[str]:
         while remaining[0] != name:
             yield f"{remaining.pop(0)}: []\n"
         yield f"{remaining.pop(0)}:\n"
-        yield from (f"  - {_to_yaml_safe_json(entry)}\n" for _unused, entry in entries)
+        yield from (_render_entry(entry) for _unused, entry in entries)
     yield from (f"{name}: []\n" for name in remaining)
+
+
+def _render_entry(entry: Entry) -> str:
+    line = f"  - {_to_yaml_safe_json(entry)}\n"
+    if len(line.encode()) > MAX_EXPORT_LINE_BYTES:
+        raise CommandRefused(
+            f"no import could read {entry.get('application')}/{entry.get('name')}, because it is too large; the export is not complete",
+            next_step=f"split it into configurations of at most {format_byte_size(MAX_CONFIG_BYTES)}",
+        )
+    return line
 
 
 def _entries_in_section_order(pages: Iterable[Page]) -> Iterator[tuple[str, Any]]:
