@@ -82,7 +82,7 @@ class ChangeFeed:
 
     def publish(self, changes: Sequence[Change]) -> None:
         self.invalidate(changes)
-        self._history.extend(changes)
+        self._history.extend(map(Change._make, changes))  # without their transactions, they need half the memory
         self._number += len(changes)
         for application in {change.application for change in changes}:
             # A change without an application is about all applications.

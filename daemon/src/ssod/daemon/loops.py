@@ -1,6 +1,7 @@
 """Lists the checks that a server repeats in the background, with their intervals."""
 
 import asyncio
+import gc
 import time
 from collections.abc import Iterator
 from contextlib import suppress
@@ -39,6 +40,9 @@ RE_ENCRYPTION_RECOUNT_INTERVAL = 60.0
 SEALED_COPY_CHECK_INTERVAL = 15.0
 # Seconds between two checks whether keys can reach swap. Somebody may turn swap on while ssod runs.
 MEMORY_CHECK_INTERVAL = 5.0
+# Seconds between two full garbage collections. Lost connections leave cycles of objects, which Python would keep until there are
+# very many.
+GARBAGE_COLLECTION_INTERVAL = 60.0
 # Seconds between two searches for rows that no server has signed.
 RIGHTS_CHECK_INTERVAL = 15.0
 # Seconds between two reads of what the places for snapshots have saved. Each request for the status also reads this.
@@ -63,6 +67,9 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
 
     async def check_memory() -> None:
         ha.node.memory.set_problem(find_memory_problem(), log.warning)
+
+    async def collect_garbage() -> None:
+        gc.collect()
 
     async def close_spare_connections() -> None:
         resources.database.close_spare_connections()
@@ -92,6 +99,7 @@ def create_periodic_checks(resources: DaemonResources, server: LocalServer, endp
     yield repeat_every(RENEWAL_CHECK_INTERVAL, lambda: server.renewal_watch.check(log.warning))
     yield repeat_every(AUDIT_CHECK_INTERVAL, resources.audit.check_writable)
     yield repeat_every(MEMORY_CHECK_INTERVAL, check_memory)
+    yield repeat_every(GARBAGE_COLLECTION_INTERVAL, collect_garbage)
     yield repeat_every(WRITING_SECONDS, close_spare_connections)
 
 

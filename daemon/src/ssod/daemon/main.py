@@ -25,6 +25,7 @@ from ssod.daemon.resources import DaemonResources
 from ssod.daemon.schema_check import DatabaseSchemaCheck
 from ssod.errors import ConfigurationRefused, DatabaseUnavailable, SsodError
 from ssod.system import log, tls
+from ssod.system.heap import share_one_heap
 from ssod.system.memory import find_memory_problem, protect_memory
 from ssod.system.sd_notify import SystemdNotifier
 from ssod.system.socket_store import SocketStore
@@ -327,6 +328,7 @@ def main() -> None:
     log.quiet_library_logs()
     os.umask(0o077)
     protect_memory()
+    share_one_heap()
     notifier = SystemdNotifier()
     sockets = SocketStore(notifier)
     refuse_interrupted_requests(sockets)  # first, because the start may fail
