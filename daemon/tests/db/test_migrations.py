@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import sqlite3
+import subprocess
+import sys
 import uuid
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing
@@ -33,6 +35,20 @@ def test_empty_database_is_migrated_only_once(empty_url: str) -> None:
     assert migrate(empty_url)
     assert not is_pending(empty_url)
     assert not migrate(empty_url)
+
+
+@pytest.mark.medium
+def test_migration_loads_alembic_before_its_transaction(empty_url: str) -> None:
+    """On a busy host, that takes longer than a transaction may idle."""
+    program = """if True:
+        import sys
+        from sqlalchemy import Engine, event
+        from ssod.db.migrations import migrate
+        event.listen(Engine, "begin", lambda _: print("alembic.command" in sys.modules))
+        migrate(sys.argv[1])
+    """
+    loaded = subprocess.run([sys.executable, "-c", program, empty_url], capture_output=True, text=True, check=True).stdout.split()
+    assert loaded[-1] == "True"
 
 
 def test_simultaneous_migrations_change_the_database_only_once(empty_url: str) -> None:

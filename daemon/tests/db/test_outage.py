@@ -19,12 +19,12 @@ from waiting import LIMIT, report_seconds
 from ssod.core.ha.state import MASTER_LEASE_SECONDS
 from ssod.daemon.pollers import DB_POLL_INTERVAL_MASTER
 from ssod.db.change_listener import open_change_listener
-from ssod.db.database import ConnectionLost, Database
+from ssod.db.database import Database
 from ssod.db.engine import connections, create_database_engine
 from ssod.db.environment import EnvironmentRepository
 from ssod.db.mastership import MastershipRepository
 from ssod.db.servers import ServerRepository
-from ssod.errors import DatabaseUnavailable
+from ssod.errors import DatabaseUnavailable, ServerTooSlow
 
 
 @pytest.fixture
@@ -144,7 +144,7 @@ def test_write_succeeds_while_a_frozen_server_holds_the_lock(url: str, database:
     """The database ends the frozen server's transaction before the other server stops waiting."""
     frozen = Database(create_database_engine(url))
     try:
-        with pytest.raises(ConnectionLost), frozen.transaction() as connection:
+        with pytest.raises(ServerTooSlow), frozen.transaction() as connection:
             connection.execute(text("UPDATE environment SET epoch = 9"))
             assert MastershipRepository(database).activate_master("m1", 0, None) == 1
     finally:

@@ -25,15 +25,17 @@ from sqlalchemy import delete, update
 
 from ssod.applications.batch_delete import DELETION_BATCH_ROWS, DELETION_START_CURSOR
 from ssod.db import schema as t
+from ssod.db.entries import entries_per_transaction
 from ssod.db.records import Mapping, MappingChange, UnitCredential
 from ssod.errors import Forbidden, RollbackRefused, VersionNotFound, WouldLoseData
-from ssod.history.application_rollback import PAGE_ENTRIES, RollbackPage
+from ssod.history.application_rollback import RollbackPage
 from ssod.mappings.repository import MappingRepository
 from ssod.mappings.service import MappingSpec
 from ssod.schemas.applications import ApplicationType
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
 GRANT = UnitCredential("job.service", "key", "store", "in", "password")
+PAGE_ENTRIES = entries_per_transaction(len(FIELDS))
 
 
 def actions(page: RollbackPage) -> dict[str, str]:

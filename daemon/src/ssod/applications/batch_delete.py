@@ -11,13 +11,13 @@ from typing import NamedTuple
 from sqlalchemy import Connection, func, select
 
 from ssod.core.history import Author, EntryKind
-from ssod.db.entries import ENTRY_TABLES, MAX_BATCH_BYTES, name_column, take_batch, value_table
+from ssod.db.entries import ENTRY_TABLES, MAX_BATCH_BYTES, entries_per_transaction, name_column, take_batch, value_table
 from ssod.db.entry_writer import delete_entries, delete_fields
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.connection import SigningConnection
 
-# One transaction deletes or changes at most this many configurations or mappings.
-DELETION_BATCH_ROWS = 1000
+# One transaction deletes or changes at most this many configurations or mappings, and fewer if they have many fields.
+DELETION_BATCH_ROWS = entries_per_transaction(0)
 
 _KINDS = list(ENTRY_TABLES)
 
@@ -41,9 +41,14 @@ def _read_sizes(connection: Connection, kind: EntryKind, application: str, after
     return {name: size or 0 for name, size in connection.execute(query)}
 
 
-def exceeds_one_batch(connection: Connection, application: str, batch_size: int) -> bool:
-    sizes = (_read_sizes(connection, kind, application, "", batch_size + 1) for kind in _KINDS)
-    return any(len(each) > batch_size or sum(each.values()) > MAX_BATCH_BYTES for each in sizes)
+def _limit_for(application: Application, batch_size: int) -> int:
+    return min(batch_size, entries_per_transaction(len(application.fields)))
+
+
+def exceeds_one_batch(connection: Connection, application: Application, batch_size: int) -> bool:
+    limit = _limit_for(application, batch_size)
+    sizes = (_read_sizes(connection, kind, application.name, "", limit + 1) for kind in _KINDS)
+    return any(len(each) > limit or sum(each.values()) > MAX_BATCH_BYTES for each in sizes)
 
 
 def delete_data_batch(
@@ -56,13 +61,13 @@ def delete_data_batch(
 ) -> DeletionCursor | None:
     """Delete the next part of the data in `deleting`. Returns the place to continue after, or None after the last part."""
     kind = _KINDS[after.table]
-    names = take_batch(_read_sizes(connection, kind, application.name, after.owner, batch_size))
+    names = take_batch(_read_sizes(connection, kind, application.name, after.owner, _limit_for(application, batch_size)))
     if not names and after.table + 1 < len(_KINDS):
         return DeletionCursor(after.table + 1, "")
     if not names:
         # PostgreSQL's first search after a deletion is slow, because it still reads the deleted rows. So search once here. Then the
         # next step, which locks the environment, is fast.
-        return DELETION_START_CURSOR if ALL_DATA_MARKER in deleting and exceeds_one_batch(connection, application.name, 0) else None
+        return DELETION_START_CURSOR if ALL_DATA_MARKER in deleting and exceeds_one_batch(connection, application, 0) else None
     connection.signer.skip_unseen()
     if ALL_DATA_MARKER in deleting:
         delete_entries(connection, kind, application, dict.fromkeys(names), author)

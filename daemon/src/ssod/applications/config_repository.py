@@ -21,6 +21,7 @@ from ssod.db.entry_writer import (
     EntryWrite,
     WrittenEntry,
     delete_entries,
+    draft_entries,
     refuse_to_generate_if_deleted,
     write_entries,
 )
@@ -167,8 +168,9 @@ class ConfigRepository(Repository):
 
     def put_configs(self, writes: Sequence[EntryWrite]) -> list[WrittenEntry]:
         """Store all of them, or none. Raises the errors of `write_entries`."""
+        draft = draft_entries(self._database, "config", writes, self._applications)
         with self._database.write_transaction() as connection:
-            return write_entries(connection, "config", writes, self._applications)
+            return write_entries(connection, "config", writes, self._applications, draft)
 
     def delete_config(self, application: str, name: str, author: Author = UNKNOWN_AUTHOR, version: int = 0) -> int:
         """Delete a configuration, and return its version. Raises ConfigNotFound, also if `version` is neither 0 nor that one."""

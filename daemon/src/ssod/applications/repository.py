@@ -238,7 +238,7 @@ class ApplicationRepository(Repository):
                 return before
             history, deleting = HistoryWriter(connection, author), _fields_to_delete(before, desired)
             has_data_to_delete = not deleting <= set(cleared) & set(before.deleting)
-            if has_data_to_delete and exceeds_one_batch(connection, desired.name, self._batch_size):
+            if has_data_to_delete and exceeds_one_batch(connection, before, self._batch_size):
                 if deleting != set(before.deleting):
                     change = EntryChange(name=desired.name, action="change", fields=["data"])
                     before = before._replace(version=record_replacement(history, before, change, deleting))
@@ -294,7 +294,7 @@ class ApplicationRepository(Repository):
                 add_grant_deletions(history, name, {ALL_DATA_MARKER})
             else:
                 record_replacement(history, application, EntryChange(name=name, action="delete"), {ALL_DATA_MARKER})
-            if exceeds_one_batch(connection, name, self._batch_size):
+            if exceeds_one_batch(connection, application, self._batch_size):
                 _mark_data_for_deletion(history, application, row, {ALL_DATA_MARKER})
                 return False
             history.rows.send(connection)

@@ -36,7 +36,7 @@ from ssod.db.schema_version import SchemaVersion, read_stored_schema_version
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.state import RightsState, StandaloneHost
-from ssod.errors import DatabaseUnavailable, InvalidValue, SsodError, VersionConflict
+from ssod.errors import DatabaseUnavailable, InvalidValue, ServerTooSlow, SsodError, VersionConflict
 
 _CANCELLED_WAITS_INFO_KEY = "holdfast cancelled waits"
 
@@ -47,6 +47,8 @@ class TableLocked(DatabaseUnavailable):
 
 class ConnectionLost(DatabaseUnavailable):
     """An existing connection was lost. The database itself may still work."""
+
+    title = "a connection to the SSO database was lost"
 
 
 class DuplicateRow(VersionConflict):
@@ -191,19 +193,22 @@ class Database:
         """
         return self.transaction_on(self._read_engine)
 
-    def repeatable_read(self, *, writes: bool = False) -> AbstractContextManager[SigningConnection]:
-        """A transaction that sees the data of one moment. Unless it `writes`, it blocks no writer."""
+    @contextmanager
+    def repeatable_read(self, *settings: str, writes: bool = False) -> Iterator[SigningConnection]:
+        """A transaction that sees the data of one moment. Unless it `writes`, it blocks no writer, and may compute for long.
+
+        `settings` are commands for PostgreSQL.
+        """
         is_postgresql = self.dialect_name == "postgresql"
         options: dict[str, Any] = {"isolation_level": "REPEATABLE READ"} if is_postgresql else {ONLY_READS_OPTION: not writes}
-        return self.transaction_on(self.engine.execution_options(**options))
-
-    @contextmanager
-    def consistent_read(self) -> Iterator[SigningConnection]:
-        """Like `repeatable_read`, but it may take minutes."""
-        with self.repeatable_read() as connection:
-            if self.dialect_name == "postgresql":
-                connection.exec_driver_sql(_LONG_READ_SETUP_SQL)
+        with self.transaction_on(self.engine.execution_options(**options)) as connection:
+            if is_postgresql and (commands := settings if writes else (SLOW_READER_SQL, *settings)):
+                connection.exec_driver_sql("; ".join(commands))
             yield connection
+
+    def consistent_read(self) -> AbstractContextManager[SigningConnection]:
+        """Like `repeatable_read`, but it may take minutes."""
+        return self.repeatable_read(_LONG_READ_SETUP_SQL)
 
     def fetch_all(self, statement: Executable, parameters: Mapping[str, Any] | None = None) -> Sequence[Row[Any]]:
         """Run one statement that only reads, and return its rows. To save a request, the connection is not tested first. If the
@@ -291,6 +296,8 @@ class Database:
             return ConnectionLost("a table of the SSO database was altered", next_step="repeat this")
         if (wrong_statement := find_wrong_statement_error(error)) is not None:
             return wrong_statement
+        if isinstance(error, DBAPIError) and getattr(error.orig, "sqlstate", None) == _IDLE_TRANSACTION_SQLSTATE:
+            return ServerTooSlow("it has stalled in a transaction, so the SSO database has ended that")
         lost = isinstance(error, DBAPIError) and error.connection_invalidated  # then `_on_invalidate` has run
         if isinstance(error, OperationalError) and getattr(error.orig, "sqlstate", None) is None and not (lost or is_busy(error)):
             self._on_connection_lost()  # without a SQLSTATE, the connection has failed, not the statement
@@ -369,11 +376,16 @@ FORCE_INDEX_SCAN_SQL = "; ".join(
     f"SET LOCAL {name} = off"
     for name in ("enable_seqscan", "enable_bitmapscan", "enable_sort", "enable_hashjoin", "enable_mergejoin", "jit")
 )
+# A transaction may idle only briefly, so that the locks of a frozen server end. One that only reads keeps no writer waiting. So it
+# gets the time to check and decrypt its rows on a busy host.
+SLOW_READER_SQL = "SET LOCAL idle_in_transaction_session_timeout = '1min'"
 _BEGIN_WRITE_SQL = f"BEGIN ISOLATION LEVEL READ COMMITTED; {FORCE_INDEX_SCAN_SQL}; SET LOCAL plan_cache_mode = force_generic_plan; {WRITE_LOCK_SQL}"
 # Extends the time limits of db/engine. None of these commands fixes the moment that the transaction sees.
 _LONG_READ_SETUP_SQL = "SET LOCAL statement_timeout = '10min'; SET LOCAL idle_in_transaction_session_timeout = '10min'; SET LOCAL tcp_user_timeout = '1min'"
 # The SQLSTATE of a write to a read-only database: read_only_sql_transaction
 _READ_ONLY_SQLSTATE = "25006"
+# idle_in_transaction_session_timeout
+_IDLE_TRANSACTION_SQLSTATE = "25P03"
 # The SQLSTATEs of a failed wait for a lock: lock_not_available, query_canceled (by lock_timeout and statement_timeout),
 # deadlock_detected, serialization_failure. After such an error, nothing was changed.
 _LOCK_FAILURE_SQLSTATES = frozenset({"55P03", "57014", "40P01", "40001"})

@@ -22,6 +22,10 @@ from ssod.errors import ConfigNotFound, MappingNotFound, NotFound
 ENTRY_TABLES: dict[EntryKind, SignedTable] = {"config": CONFIGS, "mapping": MAPPINGS}
 # A transaction that handles many entries ends when their values have more than this size (bytes).
 MAX_BATCH_BYTES = 4 << 20
+# While a transaction holds a lock, it decrypts or encrypts about this many values at most. That takes 30 to 80 ms of CPU time.
+MAX_LOCKED_VALUES = 1000
+# The signature and the history of an entry take as long as this many values.
+VALUES_PER_ENTRY = 4
 
 _Name = TypeVar("_Name")
 
@@ -129,6 +133,11 @@ def entry_not_found_error(kind: EntryKind, application: str, name: str) -> NotFo
     if kind == "config":
         return ConfigNotFound(f"application {application} has no configuration {name!r}", next_step=next_step)
     return MappingNotFound(f"application {application} has no mapping of {name}", next_step=next_step)
+
+
+def entries_per_transaction(fields: int) -> int:
+    """How many entries with this many fields a transaction may open while it holds a lock."""
+    return max(1, MAX_LOCKED_VALUES // (VALUES_PER_ENTRY + fields))
 
 
 def take_batch(sizes: Mapping[_Name, int]) -> list[_Name]:

@@ -1,6 +1,7 @@
 """The one writer of configurations and mappings: it checks the old row, records the history, signs, writes and announces.
 
 However many entries there are, it reads with one statement and writes with another. Callers limit the size of a batch.
+A large batch is encrypted and signed before its transaction, as a `Draft`.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -13,6 +14,7 @@ from msgspec.structs import replace as replace_struct
 from sqlalchemy import func, select
 
 from ssod.core.config_notes import NO_NOTES, ConfigNotes, plan_notes
+from ssod.core.config_size import require_config_size, size_of_encrypted
 from ssod.core.field_dates import Dates, date_changes
 from ssod.core.generation import GenerationRule
 from ssod.core.history import ENTRY_NOUNS, Author, Changes, EntryKind, diff_fields
@@ -25,13 +27,27 @@ from ssod.db.applications import ApplicationCache, require_config_store, require
 from ssod.db.changes import MAX_ANNOUNCED_CHANGES, Change, announced_changes_of
 from ssod.db.clock import as_utc
 from ssod.db.config_notes import find_certificates, note_columns, read_current_notes
-from ssod.db.entries import ENTRY_TABLES, OpenedEntry, StoredEntry, entry_not_found_error, open_entry, value_table
+from ssod.db.database import Database
+from ssod.db.entries import (
+    ENTRY_TABLES,
+    MAX_BATCH_BYTES,
+    MAX_LOCKED_VALUES,
+    VALUES_PER_ENTRY,
+    OpenedEntry,
+    StoredEntry,
+    entry_not_found_error,
+    open_entry,
+    value_table,
+)
 from ssod.db.history import EntryChange, HistoryWriter, NewestVersions, is_in_periods, read_periods, write_action
+from ssod.db.pagination import index_scan_read
 from ssod.db.records import Application
+from ssod.db.row_changes import RowChanges
 from ssod.db.signing.connection import SigningConnection
+from ssod.db.signing.signer import RowSigner
 from ssod.db.signing.tables import Columns, Envelopes, Plaintexts
 from ssod.db.write_basis import WriteBasis, read_write_basis
-from ssod.errors import ConfigDeleted, InvalidValue, StaleMasterSecret, VersionConflict
+from ssod.errors import ConfigDeleted, InvalidValue, NotFound, Refused, Rejected, StaleMasterSecret, VersionConflict
 
 
 class WriteOptions(NamedTuple):
@@ -103,10 +119,47 @@ class WrittenEntry(NamedTuple):
         return [*self.changes.names, *self.attributes]
 
 
+class Draft(NamedTuple):
+    """The rows of some writes, ready to be sent while the database still has `basis`. The secret `key_id` has signed them."""
+
+    basis: WriteBasis
+    key_id: bytes | None
+    signer: RowSigner
+    rows: RowChanges
+    written: list[WrittenEntry]
+
+
+def draft_entries(
+    database: Database, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache
+) -> Draft | None:
+    """Do the work of `write_entries` without a lock, so that no other writer waits for this host's CPU. Returns None if there is
+    little to do, or if the writes are refused. Then `write_entries` decides, because its transaction may add their application.
+    """
+    values = sum(VALUES_PER_ENTRY + len(each.envelopes) for each in writes)
+    size = sum(len(value) for each in writes for value in (each.plaintexts or each.envelopes).values())
+    if values <= MAX_LOCKED_VALUES // 4 and size <= MAX_BATCH_BYTES // 4:
+        return None
+    signer = database.new_signer()
+    try:
+        with index_scan_read(database) as connection:
+            draft = _make_draft(connection, kind, writes, applications)
+            signer.take_over(connection.signer)
+    except (NotFound, Refused, Rejected):
+        return None
+    if database.dialect_name == "postgresql":
+        draft.rows.encode_ahead()
+    return draft._replace(signer=signer)
+
+
 def write_entries(
-    connection: SigningConnection, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache
+    connection: SigningConnection,
+    kind: EntryKind,
+    writes: Sequence[EntryWrite],
+    applications: ApplicationCache,
+    draft: Draft | None = None,
 ) -> list[WrittenEntry]:
-    """Store a new version of each entry. The transaction must have locked the environment.
+    """Store a new version of each entry. The transaction must have locked the environment. `draft` is the result of
+    `draft_entries` for the same writes.
 
     Raises DatabaseRolledBack if an application is held.
     Raises StaleMasterSecret unless the new values are encrypted with the current secret (promise 6). Also raises
@@ -115,6 +168,31 @@ def write_entries(
     """
     if not writes:
         return []
+    if draft is None or not _take_over_if_current(connection, kind, draft):
+        draft = _make_draft(connection, kind, writes, applications)
+    draft.rows.send(connection)
+    transaction = announced_changes_of(connection).nonce
+    return [each._replace(transaction=transaction) if each.state else each for each in draft.written]
+
+
+def _signing_key_id(connection: SigningConnection) -> bytes | None:
+    keyring = connection.signer.keyring
+    return None if keyring is None else keyring.current.id
+
+
+def _take_over_if_current(connection: SigningConnection, kind: EntryKind, draft: Draft) -> bool:
+    basis = read_write_basis(connection, kind, list(draft.basis.newest), with_values=False)
+    if basis.fingerprint != draft.basis.fingerprint or _signing_key_id(connection) != draft.key_id:
+        return False
+    connection.signer.take_over(draft.signer)
+    draft.rows.add_to_column(t.history, "at", basis.next_history_time - draft.basis.next_history_time)  # the order of the commits
+    return True
+
+
+def _make_draft(
+    connection: SigningConnection, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache
+) -> Draft:
+    key_id = _signing_key_id(connection)
     if len(writes) > MAX_ANNOUNCED_CHANGES:
         connection.signer.skip_unseen()
     basis = read_write_basis(connection, kind, [(each.application, each.name) for each in writes])
@@ -131,8 +209,7 @@ def write_entries(
             refuse_to_generate_if_deleted(connection, live[each.application], each.name, basis.newest[key])
     history = HistoryWriter(connection, writes[0].context.author, basis.next_history_time, batch_size=len(writes))
     written = [_add_write(history.with_author(each.context.author), kind, live[each.application], each, basis) for each in writes]
-    history.rows.send(connection)
-    return written
+    return Draft(basis, key_id, connection.signer, history.rows, written)
 
 
 def _add_write(
@@ -150,6 +227,10 @@ def _add_write(
             write = replace(write, envelopes={name: each for name, each in write.envelopes.items() if name not in filled})
         wanted = {each.name for each in application.fields}.difference(options.remove, write.envelopes) if options.merge else filled
         kept = {name: each for name, each in present.items() if name in wanted}
+        # The caller has checked the size, but not with a parallel merge. A password that its target has already must be stored.
+        if kind == "config" and not (options.activated or signer.is_copying):
+            size = size_of_encrypted([*kept.values(), *write.envelopes.values()])
+            require_config_size(f"{write.application}/{write.name}", size_of_encrypted(present.values()), size)
 
     key = dict(zip(table.key_columns, (write.application, write.name), strict=True))
     plaintexts = {**old.plaintexts, **signer.decrypt_values(table, key, write.envelopes, write.plaintexts)}
@@ -202,8 +283,7 @@ def _add_write(
     for name in stored.envelopes.keys() - kept.keys() - write.envelopes.keys() if stored else ():
         rows.delete(values, {**key, "field": name})
     rows.announce(Change(kind, write.application, write.name))
-    state, transaction = signer.changes.get(table.row_id(row)), announced_changes_of(history.connection).nonce
-    return WrittenEntry(version, changes, context.now, attributes, state, transaction)
+    return WrittenEntry(version, changes, context.now, attributes, signer.changes.get(table.row_id(row)))
 
 
 def _plan_notes(

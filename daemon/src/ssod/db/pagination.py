@@ -8,7 +8,8 @@ from typing import Any
 from sqlalchemy import ColumnElement, Connection, Table, select, tuple_
 
 from ssod.db.bulk import where_any_pair
-from ssod.db.database import FORCE_INDEX_SCAN_SQL, Database
+from ssod.db.database import FORCE_INDEX_SCAN_SQL, SLOW_READER_SQL, Database
+from ssod.db.engine import ONLY_READS_OPTION
 from ssod.db.signing.connection import SigningConnection
 
 # The primary key of a row. The next part begins after it.
@@ -25,6 +26,17 @@ def index_scan_transaction(database: Database) -> Iterator[SigningConnection]:
     with database.transaction() as connection:
         if connection.dialect.name == "postgresql":
             connection.exec_driver_sql(FORCE_INDEX_SCAN_SQL)
+        yield connection
+
+
+@contextmanager
+def index_scan_read(database: Database) -> Iterator[SigningConnection]:
+    """Like `index_scan_transaction`, but only for reading. It blocks no writer, and may compute for long."""
+    is_postgresql = database.dialect_name == "postgresql"
+    engine = database.engine if is_postgresql else database.engine.execution_options(**{ONLY_READS_OPTION: True})
+    with database.transaction_on(engine) as connection:
+        if is_postgresql:
+            connection.exec_driver_sql(f"{FORCE_INDEX_SCAN_SQL}; {SLOW_READER_SQL}")
         yield connection
 
 

@@ -32,6 +32,7 @@ class RowChanges:
     def __init__(self) -> None:
         self._rows: defaultdict[_Operation, list[Mapping[str, Any]]] = defaultdict(list)
         self._changes: list[Change] = []
+        self._encoded: dict[_Operation, str] = {}
 
     def __bool__(self) -> bool:
         return bool(self._rows or self._changes)
@@ -46,6 +47,17 @@ class RowChanges:
     def delete(self, table: Table, where: Mapping[str, Any]) -> None:
         """Delete the rows with these values. `COLUMN_from` and `COLUMN_to` are the ends of a range."""
         self._rows[_Operation("delete", table, tuple(where))].append(where)
+
+    def encode_ahead(self) -> None:
+        """Spare `send` most of its work for PostgreSQL. Until then, add no row to a table that has some."""
+        self._encoded = {operation: _encode(operation, rows) for operation, rows in self._rows.items()}
+
+    def add_to_column(self, table: Table, column: str, amount: int) -> None:
+        """Change a number in all rows for this table."""
+        for operation, rows in self._rows.items():
+            if operation.table is table:
+                rows[:] = [{**row, column: row[column] + amount} for row in rows]
+                self._encoded.pop(operation, None)
 
     def announce(self, *changes: Change) -> None:
         self._changes += changes
@@ -62,7 +74,7 @@ class RowChanges:
                 announce_changes(connection, *changes)
         elif rows or changes:
             # The driver needs far less time for one JSON text than for an array of each column.
-            parameters = [_encode(operation, each) for operation, each in rows.items()]
+            parameters = [self._encoded.pop(operation, "") or _encode(operation, each) for operation, each in rows.items()]
             connection.exec_driver_sql(
                 _postgresql_statement(tuple(rows)), (*parameters, prepare_notifications(connection, changes))
             )

@@ -27,9 +27,15 @@ class WriteBasis(NamedTuple):
     newest: dict[EntryKey, NewestVersions]
     stamps: dict[EntryKey, int]
 
+    @property
+    def fingerprint(self) -> object:
+        """All but the time and the values, which the signatures stand for. `exclusive_id` is cleared before a write."""
+        rows = {key: {**each.row, "exclusive_id": None} for key, each in self.entries.items()}
+        return self.current_key_id, self.applications, rows, self.newest, self.stamps
+
 
 @cache
-def _basis_query(dialect: str, kind: EntryKind) -> TextualSelect:
+def _basis_query(dialect: str, kind: EntryKind, with_values: bool) -> TextualSelect:
     table, values, name = ENTRY_TABLES[kind].table, value_table(kind), ENTRY_TABLES[kind].key_columns[1]
     sql = f"""
         SELECT (SELECT current_key_id FROM environment), ({NEWEST_TIME_SQL}), (SELECT {SQL_NOW_SECONDS[dialect].name}),
@@ -41,7 +47,7 @@ def _basis_query(dialect: str, kind: EntryKind) -> TextualSelect:
         FROM ({newest_versions_sql(dialect, kind)}) AS n
         LEFT JOIN application AS a ON a.name = n.application
         LEFT JOIN {table.name} AS e ON e.application = n.application AND e.{name} = n.name
-        LEFT JOIN {values.name} AS v ON v.application = e.application AND v.{name} = e.{name}
+        LEFT JOIN {values.name} AS v ON v.application = e.application AND v.{name} = e.{name}{"" if with_values else " AND 1 = 0"}
     """  # noqa: S608  our own tables
     return text(sql).columns(*(column(f"basis{number}") for number in range(_FIRST_ENTRY_COLUMN)), *table.c)
 
@@ -50,12 +56,14 @@ _FIRST_ENTRY_COLUMN = 14
 _SEEN_SQL = {"postgresql": "json_each_text(CAST(:seen AS json))", "sqlite": "json_each(:seen)"}
 
 
-def read_write_basis(connection: SigningConnection, kind: EntryKind, keys: Sequence[EntryKey]) -> WriteBasis:
-    """Call this after the lock, with at least one key."""
+def read_write_basis(
+    connection: SigningConnection, kind: EntryKind, keys: Sequence[EntryKey], *, with_values: bool = True
+) -> WriteBasis:
+    """Give at least one key. The result holds only as long as the environment is locked."""
     table, signer = ENTRY_TABLES[kind], connection.signer
     seen = signer.state.numbers.seen_last
     parameters = {"keys": encode_pairs(keys), "seen": msgspec.json.encode(seen).decode()}
-    rows = connection.execute(_basis_query(connection.dialect.name, kind), parameters).all()
+    rows = connection.execute(_basis_query(connection.dialect.name, kind, with_values), parameters).all()
     key_id, newest_time, clock = rows[0][:3]
     basis = WriteBasis(key_id, choose_history_time(connection, newest_time, clock), {}, {}, {}, {})
     wanted = set(keys)

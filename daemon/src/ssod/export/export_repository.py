@@ -11,7 +11,7 @@ from ssod.applications.config_repository import config_from_row
 from ssod.db import schema as t
 from ssod.db.applications import application_from_row, read_applications
 from ssod.db.database import Repository
-from ssod.db.pagination import Key, index_scan_transaction, read_rows_after_key
+from ssod.db.pagination import Key, index_scan_read, read_rows_after_key
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import inspect_rows
 from ssod.db.signing.tables import APPLICATIONS, CONFIGS, MAPPINGS, Columns, SignedTable
@@ -109,7 +109,7 @@ class ExportRepository(Repository):
         """The rows after `after`, and the cursor for the next page. The cursor is None if these rows are the last ones."""
         rows, size, row_count = StoreRows.empty(), 0, 0
         start = after or ExportCursor(0, ())
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             for section in range(start.section, EXPORT_SECTION_COUNT):
                 key = start.key if section == start.section and start.key else None
                 for last, bytes_of_row in _EXPORT_SECTION_READERS[section](connection, rows, key, limit - row_count):

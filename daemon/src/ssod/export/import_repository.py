@@ -27,10 +27,10 @@ from ssod.db.bulk import is_any_pair, where_any_pair
 from ssod.db.changes import Change
 from ssod.db.database import Repository
 from ssod.db.entries import value_table
-from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, write_entries
+from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, draft_entries, write_entries
 from ssod.db.grant_writer import add_grant, grant_from_row
 from ssod.db.history import NEWEST_TIME_SQL, HistoryWriter, split_fields
-from ssod.db.pagination import Key, index_scan_transaction, read_rows_by_keys
+from ssod.db.pagination import Key, index_scan_read, read_rows_by_keys
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import read_row_with_values
@@ -130,7 +130,7 @@ class ImportRepository(Repository):
         configs = [(config.application, config.name) for config in imported.configs]
         mappings = [(mapping.application, mapping.sealed.mapping.principal) for mapping in imported.mappings]
         units = [(unit.unit, unit.credential) for unit in imported.unit_credentials]
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             grants = list(read_rows_by_keys(connection, t.unit_credential, units))
             for row in grants:
                 connection.signer.require(UNIT_GRANTS, row._mapping)
@@ -168,7 +168,7 @@ class ImportRepository(Repository):
         if not keys:
             return set()
         query = select(_H.application, _H.name).where(_H.kind == kind, condition)
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             return set(map(tuple, connection.execute(where_any_pair(connection, query, _H.application, _H.name, keys))))
 
     def account_owners(self, application: str, external_ids: Sequence[str]) -> dict[str, str]:
@@ -206,6 +206,9 @@ class ImportRepository(Repository):
         """
         replaced = replaced or ReplacedRows(StoreRows.empty(), StoreRows.empty())
         context = WriteContext(key_id=key_id, author=author, now=now)
+        replacements = {kind: _entry_writes(kind, replaced.rows, context, is_new=False) for kind in _ENTRY_KINDS}
+        writes = {kind: replacements[kind] + _entry_writes(kind, rows, context, is_new=True) for kind in _ENTRY_KINDS}
+        drafts = {kind: draft_entries(self._database, kind, writes[kind], ApplicationCache()) for kind in _ENTRY_KINDS}
         checked_at = self._require_no_values_in_removed_fields(replaced)
         with self._database.write_transaction() as connection:
             connection.signer.require_keyring()
@@ -222,12 +225,10 @@ class ImportRepository(Repository):
             insert_applications(connection, rows.applications, author)
             release_accounts(connection, [(each.application, each.sealed.mapping.principal) for each in replaced.rows.mappings])
             for kind in _ENTRY_KINDS:
-                replacements = _entry_writes(kind, replaced.rows, context, is_new=False)
-                writes = replacements + _entry_writes(kind, rows, context, is_new=True)
-                written = write_entries(connection, kind, writes, ApplicationCache())
+                written = write_entries(connection, kind, writes[kind], ApplicationCache(), drafts[kind])
                 versions += [
                     NewVersion(f"{write.application}/{write.name}", each.version, each.changed_names)
-                    for write, each in zip(replacements, written, strict=False)
+                    for write, each in zip(replacements[kind], written, strict=False)
                 ]
             _write_roles_and_grants(connection, rows, replaced, author)
             return versions

@@ -30,6 +30,7 @@ from ssod.core.restore import (
 from ssod.core.rights import Withdrawal
 from ssod.core.withdrawal_keys import RemovedField, to_key
 from ssod.db.clock import from_microseconds
+from ssod.db.entries import entries_per_transaction
 from ssod.db.records import Application, UnitCredential
 from ssod.errors import (
     ApplicationNotFound,
@@ -45,7 +46,6 @@ from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.applications import ApplicationType
 from ssod.unit_credentials.repository import UnitCredentialRepository
 
-PAGE_ENTRIES = 500
 MAX_LISTED_GAPS = 100
 
 
@@ -266,10 +266,8 @@ class ApplicationRollback(ServiceBase):
     async def _restore_entries(
         self, permit: Permit, application: Application, goal: _Goal, records: Sequence[ChangeRecord], after: str, *, dry_run: bool
     ) -> RollbackPage:
-        kind = _kind_of_entries(application)
-        changed = await self._executor(
-            self._repository.list_changed_entries, application.name, kind, goal.time, after, PAGE_ENTRIES
-        )
+        kind, limit = _kind_of_entries(application), entries_per_transaction(len(application.fields))
+        changed = await self._executor(self._repository.list_changed_entries, application.name, kind, goal.time, after, limit)
         if goal.is_undelete:
             targets = [target for each in changed if (target := target_of_undelete(each))]
         else:

@@ -33,7 +33,7 @@ from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries
 from ssod.db.entry_writer import delete_entries
 from ssod.db.history import EntryChange, EntryKey, HistoryWriter, is_in_periods, read_newest_versions, read_periods, record_from_row
 from ssod.db.lost_changes import read_found
-from ssod.db.pagination import index_scan_transaction
+from ssod.db.pagination import index_scan_read
 from ssod.db.records import Application, UnitCredential
 from ssod.db.signing.connection import SigningConnection
 from ssod.errors import Rejected, RollbackRefused, VersionConflict
@@ -180,7 +180,7 @@ class HistoryRepository(Repository):
         """Up to `limit` changes in these periods and not after `until`, newest first."""
         since = min((first for first, _unused in periods.spans), default=END_OF_TIME)
         query = select(t.history).where(_H.at.between(since, until), is_in_periods(periods)).order_by(_H.at.desc()).limit(limit)
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             rows = connection.execute(query if application is None else query.filter_by(application=application))
             return list(map(record_from_row, rows))
 

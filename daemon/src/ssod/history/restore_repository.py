@@ -37,11 +37,11 @@ from ssod.db.bulk import where_any_of
 from ssod.db.clock import from_microseconds
 from ssod.db.database import Repository
 from ssod.db.entries import ENTRY_TABLES, name_column, open_entry, read_entries, take_batch
-from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, write_entries
+from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, draft_entries, write_entries
 from ssod.db.grant_writer import grant_from_row
 from ssod.db.history import FOLLOWS_LOSS, is_in_periods, read_newest_versions, read_periods, record_from_row
 from ssod.db.lost_reads import require_nothing_lost
-from ssod.db.pagination import index_scan_transaction
+from ssod.db.pagination import index_scan_read
 from ssod.db.records import Application
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.tables import UNIT_GRANTS
@@ -155,7 +155,7 @@ class RestoreRepository(Repository):
 
     def list_changed_entries(self, application: str, kind: EntryKind, time: int, after: str, limit: int) -> list[ChangesSince]:
         """Up to `limit` entries after the name `after` that were changed after this time."""
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             return _read_changes_since(connection, application, kind, time, _H.name > after, limit)
 
     def list_staged_fields(self, application: str, time: int) -> set[str]:
@@ -181,7 +181,7 @@ class RestoreRepository(Repository):
         changed = (
             (table.c.application == application) & (table.c.updated_at > from_microseconds(time)) & ~exists(recorded.offset(0))
         )
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             return list(connection.scalars(select(name).where(changed).order_by(name).limit(limit)))
 
     def plan(
@@ -202,7 +202,7 @@ class RestoreRepository(Repository):
         removals = {field: self._database.rights.decisions.find_removal(application.name, field) for field in fields}
         removed_at = {field: at for field, at in removals.items() if 0 < at <= (time or END_OF_TIME)}
         destination = Destination(application.type, application.created_at, fields, accepts_earlier, keeps_deleted, removed_at)
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             # A dry run has not deleted the other application that has the name now.
             stored = connection.execute(select(t.application.c.created_at).filter_by(name=application.name)).one_or_none()
             is_foreign = dry_run and stored is not None and (stored.created_at or 0) != application.created_at
@@ -237,6 +237,7 @@ class RestoreRepository(Repository):
         deletions = {step.name: step.current for step in plan.steps if step.action == "delete"}
         context = WriteContext(key_id=keyring.current.id, author=author, now=now)
         writes = [_entry_write(name, kind, step, keyring, context) for step in steps]
+        draft = draft_entries(self._database, kind, writes, ApplicationCache())
         with self._database.write_transaction() as connection:
             application = read_live_application(connection, name)
             versions = delete_entries(connection, kind, application, deletions, author) if deletions else {}
@@ -246,7 +247,7 @@ class RestoreRepository(Repository):
                 raise VersionConflict(f"a version in application {name} was destroyed meanwhile", next_step="run it again")
             if kind == "mapping":
                 release_accounts(connection, [(name, each) for each in (*plan.released, *(step.name for step in steps))])
-            written = write_entries(connection, kind, writes, ApplicationCache())
+            written = write_entries(connection, kind, writes, ApplicationCache(), draft)
         return versions | {step.name: each.version for step, each in zip(steps, written, strict=True)}
 
 

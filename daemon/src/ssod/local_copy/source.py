@@ -16,9 +16,9 @@ from ssod.db import schema as t
 from ssod.db.bulk import where_any_pair
 from ssod.db.change_records import RecordPlace, number_hand_in, read_counts, state_from_columns
 from ssod.db.database import FORCE_INDEX_SCAN_SQL, Repository
-from ssod.db.entries import take_batch
+from ssod.db.entries import entries_per_transaction, take_batch
 from ssod.db.lost_changes import read_found_and_rows, write_losses
-from ssod.db.pagination import index_scan_transaction
+from ssod.db.pagination import index_scan_read
 from ssod.db.row_changes import RowChanges
 from ssod.db.signing import tables
 from ssod.db.signing.connection import SigningConnection
@@ -81,34 +81,33 @@ class CopySource(Repository):
             query = query.where(key[0] == prefix)
         if after is not None:
             query = query.where(tuple_(*key) > tuple_(*after.key))
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             return [RowId(table.name, tuple(map(str, each))) for each in connection.execute(query)]
 
     def read_fingerprints(self, table: SignedTable, rows: Collection[RowId]) -> dict[RowId, bytes]:
         names = [name for name in table.column_names if name in {*table.key_columns, *_FINGERPRINT_COLUMNS}]
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             query = where_any_key(connection, select(*(table.table.c[name] for name in names)), table, rows)
             found = [dict(zip(names, each, strict=True)) for each in connection.execute(query)]
         return {table.row_id(each): fingerprint(table, each) for each in found}
 
     def compare(self, table: SignedTable, notes: Mapping[RowId, Note]) -> dict[RowId, Note]:
         """Hand in what the database has lost of these rows, and return their new notes. Load `notes` before, so that they have
-        nothing from after the read. This does only the first rows if they are large.
+        nothing from after the read. This does only the first rows if they are large, or if some are lost.
         """
-        with self._database.repeatable_read() as connection:
-            _prefer_indexes(connection)
+        with self._database.repeatable_read(FORCE_INDEX_SCAN_SQL) as connection:
             if table.values is not None and len(notes) > MAX_UNMEASURED_ENTRIES:
                 notes = {row: notes[row] for row in take_batch(_read_sizes(connection, table, list(notes)))}
             read = read_found_and_rows(connection, table, notes)
             if not any(_find_missing(connection, table, notes, read)):
                 return _advance(connection, table, notes, read)
-            notes = {row: _check_note(connection, row, each) for row, each in notes.items()}
+            size = entries_per_transaction(max((each.state.value_count for each in notes.values() if each.state), default=0))
+            notes = {row: _check_note(connection, row, notes[row]) for row in list(notes)[:size]}
         if self._database.read_only:
             raise DatabaseUnavailable("the SSO database has lost changes, and is read-only")
         # This transaction reads again. Its first statement keeps a running pg_restore from building the table's key, and without
         # that key it cannot write. So it hands in nothing that pg_restore has only not loaded yet.
-        with self._database.repeatable_read(writes=True) as connection:
-            _prefer_indexes(connection)
+        with self._database.repeatable_read(FORCE_INDEX_SCAN_SQL, writes=True) as connection:
             losses, deletions = _find_missing(connection, table, notes, read_found_and_rows(connection, table, notes))
             if losses or deletions:
                 number_hand_in(connection)
@@ -131,11 +130,6 @@ class CopySource(Repository):
                 rows.put(t.writer, {"id": writer, "commits": commit})
             rows.send(connection)
         return counts | raised
-
-
-def _prefer_indexes(connection: Connection) -> None:
-    if connection.dialect.name == "postgresql":
-        connection.exec_driver_sql(FORCE_INDEX_SCAN_SQL)
 
 
 def _check_note(connection: SigningConnection, row: RowId, note: Note) -> Note:

@@ -18,11 +18,11 @@ from ssod.db.changes import MAX_ANNOUNCED_CHANGES
 from ssod.db.clock import as_utc
 from ssod.db.database import Database, DuplicateRow, Repository
 from ssod.db.entries import entry_not_found_error, read_entries
-from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, write_entries
+from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, draft_entries, write_entries
 from ssod.db.history import EntryKey
 from ssod.db.lost_changes import read_found, write_losses
 from ssod.db.lost_reads import LostRow, ReadRows, find_lost, require_nothing_lost
-from ssod.db.pagination import index_scan_transaction
+from ssod.db.pagination import index_scan_read
 from ssod.db.records import EncryptedMapping, Mapping, MappingChange
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.signer import RowSigner
@@ -194,7 +194,7 @@ class MappingRepository(Repository):
             # If an account may belong to only one principal, search in `exclusive_id`, because this column has an index.
             # `external_id` has none.
             wanted = wanted.where((_m.exclusive_id if exclusive else _m.external_id) == external_id)
-        with index_scan_transaction(self._database) if external_id is None else self._database.read_only_connection() as connection:
+        with index_scan_read(self._database) if external_id is None else self._database.read_only_connection() as connection:
             found = {row.principal: mapping_from_row(row._mapping, {}) for row in connection.execute(wanted)}
             condition = (_v.application == application) & _v.principal.in_(list(found))
             for principal, field, key_id in connection.execute(select(_v.principal, _v.field, _v.key_id).where(condition)):
@@ -252,12 +252,13 @@ class MappingRepository(Repository):
             )
             for mapping, envelopes in changes
         ]
+        draft = draft_entries(self._database, "mapping", writes, self._applications)
         try:
             with self._database.write_transaction() as connection:
                 connection.signer.may_change_held = all(not each.mapping.enabled and each.envelopes is None for each in changes)
                 if len(writes) > 1:
                     release_accounts(connection, [(application, each.name) for each in writes if each.options.if_version])
-                written = write_entries(connection, "mapping", writes, self._applications)
+                written = write_entries(connection, "mapping", writes, self._applications, draft)
         except DuplicateRow:
             self.reject_taken_accounts(application, [each.mapping for each in changes])
             raise

@@ -4,15 +4,16 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
-from sqlalchemy import delete, select, tuple_, update
+from sqlalchemy import ColumnElement, delete, select, tuple_, update
 
 from ssod.core.crypto.envelope import read_envelope_key_id
 from ssod.core.rights import RowId
 from ssod.db.applications import without_withdrawn_rights
 from ssod.db.changes import Change, announce_changes
 from ssod.db.database import Repository
+from ssod.db.entries import entries_per_transaction
 from ssod.db.environment import lock_and_read_environment, lock_environment
-from ssod.db.pagination import Key, KeyedRow, index_scan_transaction, read_rows_after_key, read_rows_by_keys
+from ssod.db.pagination import Key, KeyedRow, index_scan_read, index_scan_transaction, read_rows_after_key, read_rows_by_keys
 from ssod.db.signing import tables
 from ssod.db.signing.connection import SigningConnection
 from ssod.db.signing.rows import InspectedRow, NewSignature, inspect_rows, key_of, read_row_with_values, store_signatures
@@ -39,6 +40,10 @@ def _signed_only(table: SignedTable, rows: Sequence[KeyedRow]) -> list[KeyedRow]
 
 def _inspect_small_table(connection: SigningConnection, table: SignedTable) -> Iterator[InspectedRow]:
     return inspect_rows(connection, table, _signed_only(table, [((), row) for row in connection.execute(select(table.table))]))
+
+
+def _is_any_of(table: SignedTable, rows: Sequence[InspectedRow]) -> ColumnElement[bool]:
+    return tuple_(*table.table.primary_key.columns).in_([tuple(key_of(table, each.row).values()) for each in rows])
 
 
 def _change_of(table: SignedTable, row: Columns) -> Change:
@@ -81,7 +86,7 @@ class RightsRepository(Repository):
     def check_page(self, table: SignedTable, after: Key | None, limit: int) -> InspectedPage:
         """Check up to `limit` rows after the key `after`."""
         failed, checked, size = [], 0, 0
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             rows = read_rows_after_key(connection, table.table, table.key_columns, after, limit)
             for each in inspect_rows(connection, table, _signed_only(table, rows)):
                 if connection.signer.report(table, each.row, each.verdict).cause is not None:
@@ -95,12 +100,16 @@ class RightsRepository(Repository):
         """Sign rows as they were read, and return them. If somebody has changed one since, it gets no valid signature. Leaves out
         those that a server has written since.
         """
+        size = entries_per_transaction(max((len(each.values) for each in rows), default=0))
+        return [each for start in range(0, len(rows), size) for each in self._adopt_batch(table, rows[start : start + size])]
+
+    def _adopt_batch(self, table: SignedTable, rows: Sequence[InspectedRow]) -> list[InspectedRow]:
         with index_scan_transaction(self._database) as connection:
             lock_and_read_environment(connection)  # servers lock this to write, so none does until this ends
             signer = connection.signer
             signer.skip_unseen()
             if table.values is None:
-                stored = connection.execute(select(table.table)).all()
+                stored = connection.execute(select(table.table).where(_is_any_of(table, rows))).all()
             else:
                 stored = list(read_rows_by_keys(connection, table.table, [table.row_id(each.row).key for each in rows]))
             signatures = {table.row_id(row._mapping): row.signature for row in stored}
@@ -126,11 +135,10 @@ class RightsRepository(Repository):
 
     def _repair_rows(self, table: SignedTable, found: Sequence[InspectedRow], now: datetime) -> list[InspectedRow]:
         """Reads the rows again under the lock, and returns those that it has repaired."""
-        keys = tuple_(*table.table.primary_key.columns).in_([tuple(key_of(table, each.row).values()) for each in found])
         with self._database.transaction() as connection:
             lock_environment(connection)
             connection.signer.may_change_held = True
-            rows = [row._mapping for row in connection.execute(select(table.table).where(keys)).all()]
+            rows = [row._mapping for row in connection.execute(select(table.table).where(_is_any_of(table, found))).all()]
             inspected = [InspectedRow(row, {}, connection.signer.inspect(table, row)) for row in rows]
             repaired = [each for each in inspected if _needs_repair(table, each)]
             for row, _unused, verdict in repaired:

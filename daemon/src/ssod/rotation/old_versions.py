@@ -14,7 +14,7 @@ from ssod.db.bulk import bulk_update_sql
 from ssod.db.database import Repository
 from ssod.db.entries import take_batch
 from ssod.db.environment import require_master_with_secret
-from ssod.db.pagination import index_scan_transaction
+from ssod.db.pagination import index_scan_read, index_scan_transaction
 
 _OLD = t.old_version.c
 _KEY = (_OLD.application, _OLD.kind, _OLD.name, _OLD.version)
@@ -65,7 +65,7 @@ class OldVersionRepository(Repository):
         query = select(*_KEY).where(_OLD.key_id.in_(key_ids), _OLD.envelope.is_not(None)).order_by(*_KEY).limit(limit)
         if after is not None:
             query = query.where(tuple_(*_KEY) > tuple_(*after))
-        with index_scan_transaction(self._database) as connection:
+        with index_scan_read(self._database) as connection:
             sizes = {OldVersionKey(*row[:4]): row[4] for row in connection.execute(query.add_columns(func.length(_OLD.envelope)))}
             if not sizes:
                 return {}, None

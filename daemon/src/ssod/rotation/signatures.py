@@ -9,7 +9,7 @@ from ssod.core.crypto.keyring import Keyring, RandomBytesSource, draw_nonces
 from ssod.core.crypto.signature import signature_place
 from ssod.db.database import Repository
 from ssod.db.environment import read_environment, require_master_of_epoch, require_master_with_secret
-from ssod.db.pagination import index_scan_transaction
+from ssod.db.pagination import index_scan_read, index_scan_transaction
 from ssod.db.signing.rows import NewSignature, store_signatures
 from ssod.db.signing.tables import SIGNED_TABLES, SMALL_TABLES, Columns, SignedTable
 from ssod.errors import Rejected
@@ -40,7 +40,7 @@ class SignatureRepository(Repository):
             statement = _select_old_signatures(table, keyring.current.id).limit(limit)
             if after is not None and after.kind == kind:
                 statement = statement.where(tuple_(*table.table.primary_key.columns) > tuple_(after.application, after.owner))
-            with index_scan_transaction(self._database) as connection:
+            with index_scan_read(self._database) as connection:
                 rows = connection.execute(statement).mappings().all()
             if rows:
                 signatures = _re_encrypted(table, rows, keyring, random)

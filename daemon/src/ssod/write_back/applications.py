@@ -177,7 +177,7 @@ def _write_definition(
     is_same = old is not None and (old["created_at"] or 0) == after.created_at
     if is_same and change.author.origin is not None:  # the lost change has removed this data too
         author = change.author._replace(origin=change.author.origin._replace(version=0))
-    is_large = bool(change.deleting) and exceeds_one_batch(connection, after.name, DELETION_BATCH_ROWS)
+    is_large = before is not None and bool(change.deleting) and exceeds_one_batch(connection, before, DELETION_BATCH_ROWS)
     if (
         before
         and is_large

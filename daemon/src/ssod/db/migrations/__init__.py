@@ -5,6 +5,7 @@ Alembic is imported only if there is something to update, because this is rare, 
 
 from __future__ import annotations
 
+from importlib import import_module
 from importlib.resources import files
 from typing import TYPE_CHECKING
 
@@ -42,12 +43,6 @@ def _config(connection: Connection | None = None) -> Config:
     return config
 
 
-def _head() -> str | None:
-    from alembic.script import ScriptDirectory
-
-    return ScriptDirectory.from_config(_config()).get_current_head()
-
-
 def is_pending(url: str, password_file: str | None = None, *, stopped: bool = False, restored: bool = False) -> bool:
     """Whether `migrate` would change the schema. Raises the same errors as `migrate`."""
     engine = create_database_engine(url, password_file, restored=restored)
@@ -74,6 +69,10 @@ def migrate(url: str, password_file: str | None = None, *, stopped: bool = False
 
 
 def upgrade(engine: Engine, target: str = "head", *, stopped: bool = False) -> bool:
+    with engine.connect() as connection:
+        is_behind = read_stored_schema_version(connection).is_behind
+    if is_behind:  # on a busy host, this takes longer than a transaction may idle
+        import_module("alembic.command")
     with engine.begin() as connection:
         return upgrade_in_transaction(connection, target, stopped=stopped)
 
@@ -85,14 +84,13 @@ def upgrade_in_transaction(connection: Connection, target: str = "head", *, stop
         # Remove the time limit for statements, because a change of a large table may take minutes. Keep the limit for locks,
         # because the SSO servers may have to wait while this transaction waits for a lock.
         connection.execute(text("SET LOCAL statement_timeout = 0"))
-        connection.execute(text("SET LOCAL idle_in_transaction_session_timeout = '10s'"))  # a busy host loads Alembic slowly
     stored = read_stored_schema_version(connection)
     if stored.revision == target or (target == "head" and not _needs_upgrade(connection, stored, stopped)):
         return False
     from alembic import command
 
     command.upgrade(_config(connection), target)
-    if target in ("head", _head()):
+    if target in ("head", REVISION):
         connection.execute(delete(tolerance))
         connection.execute(insert(tolerance).values(one=1, oldest=OLDEST_TOLERATED, version=__version__))
     return True

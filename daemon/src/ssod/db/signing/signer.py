@@ -271,6 +271,15 @@ class RowSigner:
             self.changes[row] = state
             self._unsent.add(row)
 
+    def take_over(self, other: "RowSigner") -> None:
+        """Move the rows that `other` has signed into this transaction."""
+        self._written |= other._written
+        self._new_withdrawals |= other._new_withdrawals
+        self._unsent |= other._unsent
+        self.changes |= other.changes
+        self._only_if_seen |= other._only_if_seen
+        other._written, other._new_withdrawals, other._unsent, other.changes = {}, {}, set(), {}
+
     def take_unsent(self) -> dict[RowId, RowState]:
         unsent, self._unsent = self._unsent, set()
         return {row: self.changes[row] for row in unsent if row in self.changes}
