@@ -178,7 +178,8 @@ def test_killed_recovery_is_completed(env: Environment, disaster: Disaster, repo
     with env.start_playbook("recover", *disaster.options()) as playbook:
         playbook.wait_for_output("Prepare it for the new servers")
     env.wait_for_modules(NEW_SITE)
-    run = env.run_playbook("recover", *disaster.options())
+    run = env.run_failing_playbook("recover", *disaster.options())  # a person must judge the forged row
+    assert "role_member sso_administrator/user:nobody" in run.text.rpartition("PLAY [")[2]
     report.seconds("recover", run.seconds)
     assert f"environment {disaster.environment_id} is recovered" in run.text.rpartition("PLAY [")[2]
 
@@ -209,6 +210,8 @@ def test_row_that_no_server_has_signed_grants_nothing(env: Environment, disaster
 
 
 def test_second_run_changes_nothing_although_the_bucket_has_only_newer_snapshots(env: Environment, storage: Storage, disaster: Disaster) -> None:
+    env.sql("new-db", "DELETE FROM role_member WHERE principal = 'user:nobody'")
+    wait_for(lambda: env.status("new")["rights"]["rejected"] == 0, "the forged row is gone")
     store(env, "new", "afterwards", "of the new hosts")
     newest = wait_until_saved(env, "new")[BUCKET]["snapshot"]
     assert disaster.snapshot in storage.names(BUCKET), "the new master removes only its own snapshots"

@@ -42,7 +42,7 @@ argument_specs:
         type: int
         default: 3650
       sso_ca_key_is_lost:
-        description: Whether to make a new admin key, because nobody has the old one. C(rotate_ca.yml) can replace the CA then (docs/operations/control-node.md).
+        description: Whether to make a new admin key, because the old one is lost. C(rotate_ca.yml) can replace the CA then (docs/operations/control-node.md).
         type: bool
         default: false
       sso_certificate_source:

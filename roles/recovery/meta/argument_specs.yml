@@ -32,7 +32,7 @@ argument_specs:
         description: Directory on the control node for backups of the master secret. By default C(backup) in O(sso_control_dir).
         type: path
       sso_backup_passphrase_file:
-        description: File on the control node with a passphrase that opens backups, beside those of the admin key. By default C(passphrase) in O(sso_backup_dir).
+        description: File on the control node with a passphrase for backups, beside those of the admin key. By default C(passphrase) in O(sso_backup_dir).
         type: path
       sso_backup_identity_file:
         description: File on the control node with the age identity that opens a backup for recipients.
