@@ -12,6 +12,7 @@ import json
 import os
 import re
 import secrets
+import typing as t
 
 from ansible_collections.holdfast.sso.plugins.module_utils._api.masking import hide_in_output
 from ansible_collections.holdfast.sso.plugins.module_utils._api.text import NotText, decode_file
@@ -42,9 +43,9 @@ class AdminKey:
     def passphrases(self) -> list[str]:
         return list(filter(None, (self.passphrase, *self.earlier)))
 
-    def replace(self, passphrase: str) -> AdminKey:
+    def replace(self, passphrase: str) -> t.Self:
         """Return a new key that still opens the earlier backups."""
-        return AdminKey(self.environment, passphrase=passphrase, earlier=tuple(each for each in self.passphrases if each != passphrase))
+        return type(self)(self.environment, passphrase=passphrase, earlier=tuple(each for each in self.passphrases if each != passphrase))
 
 
 def format_key(key: AdminKey) -> bytes:

@@ -52,14 +52,13 @@ def read_places(variable: t.Callable[[str], t.Any], of_host: t.Mapping[str, t.An
         own[name] = str(variable(name) or default.format(**own))
         is_set_by_play = full_path(own[name]) != full_path(of_host.get(name) or default.format(**own))
         chosen[name] = own[name] if is_set_by_play else str(of_server.get(name) or of_host.get(name) or default.format(**chosen))
-    environment, control_dir, key_file, pki_dir, program_dir, backup_dir, passphrase_file = chosen.values()
     return Places(
-        environment=environment,
-        control_dir=full_path(control_dir),
-        key_file=full_path(key_file),
-        pki_dir=full_path(pki_dir),
-        program_dir=full_path(program_dir),
-        backup_dir=full_path(backup_dir),
-        passphrase_file=full_path(passphrase_file),
+        environment=chosen["sso_environment"],
+        control_dir=full_path(chosen["sso_control_dir"]),
+        key_file=full_path(chosen["sso_admin_key_file"]),
+        pki_dir=full_path(chosen["sso_pki_dir"]),
+        program_dir=full_path(chosen["sso_program_dir"]),
+        backup_dir=full_path(chosen["sso_backup_dir"]),
+        passphrase_file=full_path(chosen["sso_backup_passphrase_file"]),
         names_key_file=bool(variable("sso_admin_key_file") or of_server.get("sso_admin_key_file")),
     )
