@@ -220,6 +220,8 @@ class HttpConnection(asyncio.Protocol):
         head = serialize_head(response, request.keep_alive)
         body = b"" if request.method == b"HEAD" else response.body
         if len(body) > RESPONSE_CHUNK_BYTES:
+            # Pause while anything is buffered, because a server that stops drops the buffer.
+            self._transport.set_write_buffer_limits(high=1)
             self._transport.write(head)
             self.start_task(self._send_in_chunks(request, body))
         else:
@@ -233,8 +235,6 @@ class HttpConnection(asyncio.Protocol):
             if not self._transport.is_closing():
                 self._transport.write(part)
 
-        # Pause while anything is buffered, because a server that stops drops the buffer.
-        self._transport.set_write_buffer_limits(high=1)
         await response_budget.send_in_chunks(body, write, self.abort)
         self._finish(request)
 
