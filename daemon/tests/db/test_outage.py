@@ -144,9 +144,13 @@ def test_write_succeeds_while_a_frozen_server_holds_the_lock(url: str, database:
     """The database ends the frozen server's transaction before the other server stops waiting."""
     frozen = Database(create_database_engine(url))
     try:
+        other = frozen.engine.connect()
         with pytest.raises(ServerTooSlow), frozen.transaction() as connection:
             connection.execute(text("UPDATE environment SET epoch = 9"))
             assert MastershipRepository(database).activate_master("m1", 0, None) == 1
+        frozen.fetch_all(text("SELECT 1"))
+        with other:
+            assert other.scalar(text("SELECT 1")) == 1  # the database was never lost, so this connection stays
     finally:
         frozen.dispose()
     assert EnvironmentRepository(database).read().epoch == 1

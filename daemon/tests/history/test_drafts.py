@@ -6,15 +6,17 @@ import os
 from collections.abc import Callable
 from datetime import UTC, datetime
 from functools import partial
-from typing import cast
+from typing import Any, cast
 
 import pytest
 from history_fixtures import FIELDS, OnServers, define, read, write
-from simulation import Host
+from simulation import ADMIN, Host
 from sqlalchemy import select
 
-from ssod.applications.batch_delete import DELETION_START_CURSOR
+from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
 from ssod.applications.ciphertexts import encrypt_fields
+from ssod.applications.repository import ApplicationRepository
+from ssod.applications.service import ApplicationService
 from ssod.core.crypto.places import config_place
 from ssod.core.history import UNKNOWN_AUTHOR
 from ssod.db import schema as t
@@ -22,7 +24,7 @@ from ssod.db.applications import ApplicationCache
 from ssod.db.entries import MAX_LOCKED_VALUES
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, draft_entries, write_entries
 from ssod.db.signing.state import SigningHost
-from ssod.errors import InvalidValue, VersionConflict
+from ssod.errors import InvalidValue, ServerTooSlow, VersionConflict
 from ssod.schemas.applications import Field
 
 NAMES = [f"c{number:03}" for number in range(120)]
@@ -104,6 +106,22 @@ def test_drafted_write_signs_nothing_under_the_lock(on_servers: OnServers) -> No
         m1.database.rights.host = cast("SigningHost", host)
         store()
         assert host.keyring_uses < 10
+
+    on_servers(scenario)
+
+
+def test_deletion_goes_on_in_smaller_parts_if_this_host_is_too_slow(on_servers: OnServers) -> None:
+    class Starved(ApplicationRepository):
+        def delete_batch(self, *arguments: Any, divisor: int = 1) -> DeletionCursor | None:
+            if divisor < 10:
+                raise ServerTooSlow("it has stalled")
+            return super().delete_batch(*arguments, divisor=divisor)
+
+    async def scenario(m1: Host, _: Host) -> None:
+        for name in "abc":
+            await write(m1, name, {"password": "p"})
+        await ApplicationService(m1.context, Starved(m1.database, 2)).delete(ADMIN, "store", with_data=True, dry_run=False)
+        assert await m1.applications.find("store") is None
 
     on_servers(scenario)
 

@@ -41,12 +41,12 @@ def _read_sizes(connection: Connection, kind: EntryKind, application: str, after
     return {name: size or 0 for name, size in connection.execute(query)}
 
 
-def _limit_for(application: Application, batch_size: int) -> int:
+def batch_size_for(application: Application, batch_size: int) -> int:
     return min(batch_size, entries_per_transaction(len(application.fields)))
 
 
 def exceeds_one_batch(connection: Connection, application: Application, batch_size: int) -> bool:
-    limit = _limit_for(application, batch_size)
+    limit = batch_size_for(application, batch_size)
     sizes = (_read_sizes(connection, kind, application.name, "", limit + 1) for kind in _KINDS)
     return any(len(each) > limit or sum(each.values()) > MAX_BATCH_BYTES for each in sizes)
 
@@ -61,7 +61,7 @@ def delete_data_batch(
 ) -> DeletionCursor | None:
     """Delete the next part of the data in `deleting`. Returns the place to continue after, or None after the last part."""
     kind = _KINDS[after.table]
-    names = take_batch(_read_sizes(connection, kind, application.name, after.owner, _limit_for(application, batch_size)))
+    names = take_batch(_read_sizes(connection, kind, application.name, after.owner, batch_size_for(application, batch_size)))
     if not names and after.table + 1 < len(_KINDS):
         return DeletionCursor(after.table + 1, "")
     if not names:

@@ -12,6 +12,7 @@ from ssod.access.repository import replace_by_lost
 from ssod.applications.batch_delete import (
     DELETION_BATCH_ROWS,
     DeletionCursor,
+    batch_size_for,
     delete_data_at_once,
     delete_data_batch,
     exceeds_one_batch,
@@ -262,9 +263,11 @@ class ApplicationRepository(Repository):
             history.rows.send(connection)
             return desired
 
-    def delete_batch(self, name: str, after: DeletionCursor, author: Author = UNKNOWN_AUTHOR) -> DeletionCursor | None:
+    def delete_batch(
+        self, name: str, after: DeletionCursor, author: Author = UNKNOWN_AUTHOR, *, divisor: int = 1
+    ) -> DeletionCursor | None:
         """Delete the next part of the data that is marked for deletion. Returns the value of `after` for the next call, or None
-        when all of the data is deleted.
+        when all of the data is deleted. `divisor` makes the part smaller.
         """
         with index_scan_transaction(self._database) as connection:
             if not any(ALL_DATA_MARKER in each.deleting for each in read_applications(connection, [name])):
@@ -274,7 +277,8 @@ class ApplicationRepository(Repository):
             application = None if row is None else application_from_row(connection, row)
             if application is None or not application.deleting:
                 return None
-            return delete_data_batch(connection, application, application.deleting, author, after, self._batch_size)
+            batch_size = max(1, batch_size_for(application, self._batch_size) // divisor)
+            return delete_data_batch(connection, application, application.deleting, author, after, batch_size)
 
     def delete(self, name: str, *, with_data: bool, resume: bool = False, author: Author = UNKNOWN_AUTHOR) -> bool:
         """Delete an application with its data, and return True. If there is much data, only mark it, and return False. The caller

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from functools import partial
 
 from ssod.access.authorizer import Permit
-from ssod.applications.batch_delete import DELETION_START_CURSOR, DeletionCursor
+from ssod.applications.batch_delete import DELETION_BATCH_ROWS, DELETION_START_CURSOR, DeletionCursor
 from ssod.applications.definition_writer import changed_properties
 from ssod.applications.plan import (
     ApplicationSpec,
@@ -28,7 +28,15 @@ from ssod.common.replanner import Replanner
 from ssod.core.access import Caller, check_principal, reject_joined_principals
 from ssod.core.names import require_valid_name
 from ssod.db.records import ALL_DATA_MARKER, Application, ApplicationUsage, ApplicationUsageCounts
-from ssod.errors import ApplicationIncomplete, ApplicationNotFound, DatabaseRolledBack, InvalidValue, Unavailable, WouldLoseData
+from ssod.errors import (
+    ApplicationIncomplete,
+    ApplicationNotFound,
+    DatabaseRolledBack,
+    InvalidValue,
+    ServerTooSlow,
+    Unavailable,
+    WouldLoseData,
+)
 from ssod.node.context import ServiceBase, ServiceContext
 from ssod.schemas.applications import ApplicationType, Plan
 
@@ -176,8 +184,13 @@ class ApplicationService(ServiceBase):
         """
         await self._policy.reload([name])
         cursor: DeletionCursor | None = DELETION_START_CURSOR
+        divisor = 1
         while cursor is not None:
-            cursor = await self._executor(self._repository.delete_batch, name, cursor, self._author(permit))
+            try:
+                cursor = await self._executor(self._repository.delete_batch, name, cursor, self._author(permit), divisor=divisor)
+            except ServerTooSlow:
+                if (divisor := divisor * 4) > DELETION_BATCH_ROWS:
+                    raise
 
     async def find(self, name: str) -> Application | None:
         try:

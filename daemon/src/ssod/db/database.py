@@ -139,7 +139,9 @@ class Database:
         self._connections.register(connection, record.info[DB_START_TIME_INFO_KEY])
         connection.add_notice_handler(partial(_note_cancelled_wait, record.info))
 
-    def _on_invalidate(self, connection: Any, *_: object) -> None:
+    def _on_invalidate(self, connection: Any, _record: object, cause: BaseException | None) -> None:
+        if getattr(cause, "sqlstate", None) == _IDLE_TRANSACTION_SQLSTATE:
+            return  # the other connections work
         if not self._connections.has_closed(connection):  # otherwise, each closing would cause the next one
             self._on_connection_lost()
 

@@ -255,7 +255,7 @@ STEPS = {
     "the database refuses the password": (replace(NO_DATABASE, database_hint="correct it"), DetachedHintFacts(), "correct it"),
     "the error of the database is over": (replace(DETACHED, database_hint="correct it"), DetachedHintFacts(), HINT_PROMOTE_STANDBY),
     "a master lacks the database": (replace(UNCONFIRMED_MASTER, database_hint="correct it"), DetachedHintFacts(), "correct it"),
-    "a master's confirmation is late": (replace(PAUSED, database_error=None), DetachedHintFacts(), hints.HINT_SLOW_DATABASE),
+    "a master's confirmation is late": (replace(PAUSED, database_error=None), DetachedHintFacts(), hints.HINT_LATE_CONFIRMATION),
     "its own certificate has expired": (
         NO_DATABASE,
         DetachedHintFacts(renewal_hint=hints.HINT_RENEW_CERTIFICATE),

@@ -118,9 +118,9 @@ class SsodClient:
         self._transport = transport
         self._steps = steps
 
-    def get(self, path: str, response_type: type[T]) -> Response[T]:
+    def get(self, path: str, response_type: type[T], timeout: float = GET_TIMEOUT_SECONDS) -> Response[T]:
         """Send a GET. Raises ProblemError, Unreachable or NotAllowed."""
-        return self._request("GET", path, None, response_type, timeout=GET_TIMEOUT_SECONDS)
+        return self._request("GET", path, None, response_type, timeout=timeout)
 
     def get_or_none(self, path: str, response_type: type[T], missing: str) -> T | None:
         """The document from a GET, or None if ssod answers with the problem `missing`, such as `config-not-found`."""

@@ -10,7 +10,7 @@ from urllib.parse import urlencode
 import msgspec
 import typer
 
-from ssod.cli.common.client import SsodClient, api_path
+from ssod.cli.common.client import CHANGE_TIMEOUT_SECONDS, SsodClient, api_path
 from ssod.cli.common.errors import CliError, CommandRefused
 from ssod.cli.common.files import check_output_path, stream_size, write_private_file
 from ssod.cli.common.options import AsJson, DryRun, path_argument, path_option
@@ -46,7 +46,7 @@ def export(
 def _fetch_export_pages(client: SsodClient) -> Iterator[Page]:
     query = ""
     while True:
-        page: Page = client.get(api_path("export") + query, dict).document
+        page: Page = client.get(api_path("export") + query, dict, CHANGE_TIMEOUT_SECONDS).document
         after = page["next"]
         yield page
         if after is None:

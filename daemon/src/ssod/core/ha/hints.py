@@ -23,6 +23,7 @@ HINT_DATABASE_NOT_LISTENING = (
     f"{HINT_FIX_DATABASE}. If PostgreSQL runs, it may have lost its settings, as after pg_upgradecluster: run site.yml"
 )
 HINT_FINISH_DELETION = "unless it still runs, repeat the command or task that began the deletion"
+HINT_LATE_CONFIRMATION = "check the load of this host, and then of the database (docs/runbooks/database-unreachable.md)"
 HINT_SLOW_DATABASE = "find out why the database is slow or frozen (docs/runbooks/database-unreachable.md)"
 HINT_START_STANDBY = "start a standby or the master: this server then gets the keyring, and serves from its local copy"
 DATABASE_LOST_RUNBOOK = "docs/runbooks/database-lost.md"
@@ -95,7 +96,10 @@ def hint_for_detached_server(state: ServerHaState, facts: DetachedHintFacts) -> 
         (state.database_error is not None, state.database_hint or HINT_FIX_DATABASE),
         (state.older_epoch is not None and is_from_before_restore(state.older_epoch, state.epoch), HINT_MISSED_RESTORE),
         (state.older_epoch is not None, HINT_WAIT_FOR_TAKEOVER if takes_over else HINT_PROMOTE_AFTER_RESTORE),
-        (state.mastership is not Mastership.PASSIVE, HINT_SLOW_DATABASE),  # its confirmation is late, and no error has arrived yet
+        (
+            state.mastership is not Mastership.PASSIVE,
+            HINT_LATE_CONFIRMATION,
+        ),  # its confirmation is late, and no error has arrived yet
         (state.epoch == 0 and state.attachment is Attachment.STARTING, HINT_WAIT_FOR_STARTUP),
         (state.epoch == 0 or not facts.is_enrolled, HINT_FINISH_SETUP),
         (is_named and not (facts.may_become_master or facts.is_cluster), HINT_MASTER_IS_PLAIN),
