@@ -21,6 +21,8 @@ from .hosts import PROJECT, HostError
 from .releases import PARTS
 
 log = logging.getLogger(__name__)
+# ansible-runner mounts only the target of a link. So if pyenv has a link to Python, the sandbox needs the directory with that link.
+PYTHON = Path(sys.base_prefix).parent if Path(sys.base_prefix).is_symlink() else Path(sys.base_prefix)
 PLAYBOOKS = ("site", "status", "promote_master", "rotate_secret", "add_server", "remove_client", "change_passphrase", "backup_environment", "drill")
 
 
@@ -81,7 +83,7 @@ class Jobs:
     def _prepare(self, private: Path, arguments: list[str], has_volume: bool) -> None:
         host = self._environment.variables[self._environment.servers[0]]
         key = Path(host["ansible_ssh_private_key_file"])
-        read_only = [sys.prefix, sys.base_prefix, self.project, self._environment.state / "inventory.yml", key, key.with_name("known_hosts")]
+        read_only = [sys.prefix, PYTHON, self.project, self._environment.state / "inventory.yml", key, key.with_name("known_hosts")]
         files = {
             "settings": {
                 "process_isolation": True,
