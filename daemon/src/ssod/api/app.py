@@ -274,7 +274,8 @@ class App:
             target = self._resolve_target(request.method.decode(), url)
             if len(self._targets) >= MAX_CACHED_URLS:
                 self._targets.clear()
-            if len(url.raw_path) + len(url.query) <= MAX_CACHED_URL_BYTES:
+            # A URL with a cursor does not come again.
+            if len(url.raw_path) + len(url.query) <= MAX_CACHED_URL_BYTES and "after" not in target.query:
                 self._targets[request.method, url] = target
         # A change that ignored these headers could overwrite other work.
         if (b"if-match" in headers or b"if-none-match" in headers) and target.route.is_mutating:
