@@ -31,6 +31,8 @@ _OPENBAO_PATH_PATTERN = re.compile("/+v1/+(sys|auth|kv|transit|secret)/")
 # The mount of a method of login can have any name, also one with slashes.
 LOGIN_PATH_PATTERN = re.compile("/v1/auth/(.+)/login")
 # For OpenBao, an escaped slash is a slash, and several slashes are one.
+# Most native requests have none of these, and then need no further call.
+_TOKEN_HEADERS = frozenset({b"x-vault-request", b"x-vault-token", b"authorization"})
 _SLASH_RUN_PATTERN = re.compile(b"(/|%2[Ff])+")
 # No supported path has more parts, counting the empty one before its first slash.
 _MAX_URL_PATH_SEGMENTS = 7
@@ -174,7 +176,8 @@ class ApiDispatcher:
         else:
             # An OpenBao client may ask for an engine that ssod does not have. If ssod's own API answered 404, the client would
             # think that the secret does not exist, and continue without it.
-            is_native = not has_client_header(request.headers) or self._native.has_route_prefix(path)
+            has_no_token = _TOKEN_HEADERS.isdisjoint(request.headers) or not has_client_header(request.headers)
+            is_native = has_no_token or self._native.has_route_prefix(path)
         (self._native if is_native else self._openbao).handle(connection, request)
 
     def refuse_invalid_request(self, peer: Peer, error: SsodError) -> Response:
