@@ -25,4 +25,6 @@ def argument_errors(role: str, entry_point: str, variables: t.Mapping[str, t.Any
     """What Ansible's own check of a role would refuse. That check takes a task on every host."""
     options = load_entry_points(role)[entry_point]["options"]
     given = {name: evaluate(variables[name]) for name in options if name in variables}
+    # In YAML, `sso_auditors:` without items is null.
+    given |= {name: [] for name, value in given.items() if value is None and options[name].get("default") == []}
     return list(ArgumentSpecValidator(options).validate(given, validate_role_argument_spec=True).error_messages)

@@ -38,7 +38,7 @@ def test_people_are_asked_once_for_each_loss(tmp_path: pathlib.Path) -> None:
         {
             "hosts": "localhost",
             "gather_facts": False,
-            "vars": known | {"sso_new_master": standby, "_sso_event_lost_at": lost_at},
+            "vars": known | {"sso_new_master": standby, "__sso_loss": {"lost_at": lost_at}},
             "tasks": [task for task in tasks if task["name"] == "Store the promotion, and notify people"],
         }
         for standby, lost_at in (("repeated", earlier), ("second", later))

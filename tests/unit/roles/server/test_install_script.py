@@ -60,7 +60,7 @@ class Host:
     def install(self, pip_settings: str, index_url: str = "") -> subprocess.CompletedProcess[str]:
         (self.folder / "pip.conf").write_text(f"[global]\n{pip_settings}\n")
         environment = {
-            "PATH": os.defpath,
+            "PATH": f"{self.folder}:{os.defpath}",
             "HOME": str(self.folder),
             "PIP_CONFIG_FILE": str(self.folder / "pip.conf"),
             "PIP_PREFIX": str(self.folder / "elsewhere"),
@@ -82,6 +82,14 @@ class Host:
 def test_settings_of_the_host_do_not_move_the_packages(tmp_path: pathlib.Path, install_from: str) -> None:
     host = Host(tmp_path, install_from)
     done = host.install(f"index-url = {host.index}\nuser = true\ntarget = {tmp_path}/elsewhere\nno-binary = :all:")
+    assert done.returncode == 0 and host.is_installed(), done.stderr
+
+
+def test_ssod_gets_the_python_that_its_wheels_are_for(tmp_path: pathlib.Path) -> None:
+    """Ansible uses the newest Python that it finds, and python3 may be another one."""
+    host = Host(tmp_path, "wheelhouse")
+    (tmp_path / "python3").symlink_to("/bin/false")
+    done = host.install("")
     assert done.returncode == 0 and host.is_installed(), done.stderr
 
 

@@ -15,15 +15,13 @@ import pytest
 import yaml
 from ansible_collections.holdfast.sso.plugins.action._role_variables import ROLES_DIR, load_variable_specs, variables_with_default
 
-HOST = {"platform": {"python": "3.11", "has_systemd": True, "user": "root", "name": "Debian", "distribution": "debian 12", "os": {}}, "parts": []}
-
 
 @pytest.fixture(scope="module")
 def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """A directory with a file for each server: its faults, and its ssod.toml."""
     tmp_path = tmp_path_factory.mktemp("written")
     empty = dict.fromkeys(load_variable_specs().keys() - variables_with_default())
-    defaults = yaml.safe_load((ROLES_DIR / "server/defaults/main.yml").read_text(encoding="utf-8"))
+    defaults = {name: value for role in ("common", "server") for name, value in yaml.safe_load((ROLES_DIR / role / "defaults/main.yml").read_bytes()).items()}
     url = "postgresql+psycopg://ssod@db:5432/sso?sslmode=verify-full&password=pw"
     inventory = {
         "all": {"vars": defaults},
@@ -31,8 +29,10 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         "sso_database": {"hosts": {"db1": {}}},
     }
     (tmp_path / "hosts.json").write_text(json.dumps(inventory))
-    task = yaml.safe_load((ROLES_DIR / "server/tasks/check/host.yml").read_text(encoding="utf-8"))[0]
-    content = "{{ _sso_server_errors | join('\n') }}\n{{ lookup('ansible.builtin.template', '%s') }}" % (ROLES_DIR / "server/templates/ssod.toml.j2")
+    task = {"holdfast.sso._survey": {"scope": "platform", "test_ports": False}}
+    content = "{{ [_sso_host.errors, _sso_host.server_errors] | flatten | join('\n') }}\n{{ lookup('ansible.builtin.template', '%s') }}" % (
+        ROLES_DIR / "server/templates/ssod.toml.j2"
+    )
     play = {
         "hosts": "sso_servers",
         "gather_facts": False,
@@ -41,7 +41,6 @@ def output_dir(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     }
     (tmp_path / "play.json").write_text(json.dumps([play]))
     variables = {"ansible_python_interpreter": sys.executable}
-    variables |= {"_sso_is_server": True, "_sso_found_host": HOST}
     command = [sys.executable, "-m", "ansible", "playbook", "-i", "hosts.json", "-c", "local", "play.json", "-e", json.dumps(variables)]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout
