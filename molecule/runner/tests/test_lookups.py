@@ -55,8 +55,8 @@ class Laptop:
         lines = "".join(f"vault_billing_{name}: {'!unsafe ' * ('{{' in str(value))}{json.dumps(value)}\n" for name, value in SECRETS.items())
         (self.inventory / "group_vars/web/vault.yml").write_bytes(self.vault.encrypt(lines))
         (self.inventory / "host_vars").mkdir()
-        for host in WEB[:2]:
-            (self.inventory / f"host_vars/{host}.yml").write_bytes(self.vault.encrypt(f"own_keys: [{CANARY}, {host}]"))
+        for host in WEB[:2]:  # Ansible hides each text of a vault, so none is the bare name of a host
+            (self.inventory / f"host_vars/{host}.yml").write_bytes(self.vault.encrypt(f"own_keys: [{CANARY}, key-of-{host}]"))
         checks = [f"vault_billing_{name} | to_json | hash('sha256') == '{digest(value)}'" for name, value in SECRETS.items()]
         tasks = [{"ansible.builtin.assert": {"that": check}} for check in checks]
         jobs.write("read.yml", [{"hosts": "web[0:4]", "gather_facts": False, "tasks": tasks}])
@@ -117,7 +117,7 @@ def test_values_of_each_host_move_in_one_run(jobs: Jobs, laptop: Laptop) -> None
     assert "group_vars/ungrouped, so keep them there: own_keys" in " ".join(printed.split())
     for host in WEB[:2]:
         (laptop.inventory / f"host_vars/{host}.yml").write_text(re.findall("(?m)^own_keys: .*", printed)[0])
-    check = {"ansible.builtin.assert": {"that": "own_keys[1] == inventory_hostname"}}
+    check = {"ansible.builtin.assert": {"that": "own_keys[1] == 'key-of-' ~ inventory_hostname"}}
     jobs.write("own.yml", [{"hosts": "web[0:1]", "gather_facts": False, "tasks": [check]}])
     laptop.run("ansible-playbook -i inventory own.yml")
 
