@@ -97,7 +97,10 @@ class SnapshotService(ServiceBase):
 
     async def _read_key_times(self, settings: SnapshotsConfig) -> list[float | None]:
         """After a change of the key or of the playbooks' state, a snapshot is urgent: the old passphrase or CA may be lost."""
-        return await self._context.disk_executor(_read_times, settings.key_file, find_directory(settings.key_file))
+        try:
+            return await self._context.disk_executor(_read_times, settings.key_file, find_directory(settings.key_file))
+        except OSError:  # the scheduler reports this
+            return []
 
     def _require_settings(self) -> SnapshotsConfig:
         if self._config.snapshots is None:
@@ -183,5 +186,4 @@ class SnapshotService(ServiceBase):
 
 
 def _read_times(*paths: str | Path) -> list[float | None]:
-    """The scheduler reports a missing key."""
     return [os.path.getmtime(path) if os.path.exists(path) else None for path in paths]
