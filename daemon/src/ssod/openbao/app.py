@@ -30,9 +30,9 @@ OPENBAO_DOCS_HINT = "see docs/guide/openbao-api.md"
 _OPENBAO_PATH_PATTERN = re.compile("/+v1/+(sys|auth|kv|transit|secret)/")
 # The mount of a method of login can have any name, also one with slashes.
 LOGIN_PATH_PATTERN = re.compile("/v1/auth/(.+)/login")
-# For OpenBao, an escaped slash is a slash, and several slashes are one.
 # Most native requests have none of these, and then need no further call.
 _TOKEN_HEADERS = frozenset({b"x-vault-request", b"x-vault-token", b"authorization"})
+# For OpenBao, an escaped slash is a slash, and several slashes are one.
 _SLASH_RUN_PATTERN = re.compile(b"(/|%2[Ff])+")
 # No supported path has more parts, counting the empty one before its first slash.
 _MAX_URL_PATH_SEGMENTS = 7

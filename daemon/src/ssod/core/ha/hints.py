@@ -96,10 +96,7 @@ def hint_for_detached_server(state: ServerHaState, facts: DetachedHintFacts) -> 
         (state.database_error is not None, state.database_hint or HINT_FIX_DATABASE),
         (state.older_epoch is not None and is_from_before_restore(state.older_epoch, state.epoch), HINT_MISSED_RESTORE),
         (state.older_epoch is not None, HINT_WAIT_FOR_TAKEOVER if takes_over else HINT_PROMOTE_AFTER_RESTORE),
-        (
-            state.mastership is not Mastership.PASSIVE,
-            HINT_LATE_CONFIRMATION,
-        ),  # its confirmation is late, and no error has arrived yet
+        (state.mastership is not Mastership.PASSIVE, HINT_LATE_CONFIRMATION),  # no error has arrived yet
         (state.epoch == 0 and state.attachment is Attachment.STARTING, HINT_WAIT_FOR_STARTUP),
         (state.epoch == 0 or not facts.is_enrolled, HINT_FINISH_SETUP),
         (is_named and not (facts.may_become_master or facts.is_cluster), HINT_MASTER_IS_PLAIN),
