@@ -12,16 +12,13 @@ from typing import TYPE_CHECKING, TypeVar
 import msgspec
 
 from ssod.cli.common.errors import CliError
+from ssod.cli.common.table_layout import Table, render_table
 
 if TYPE_CHECKING:
-    from rich.console import RenderableType
-
     from ssod.cli.common.client import Response
 
 T = TypeVar("T")
 
-# Wider than all our tables. Rich would fold a narrow column to one letter a line, and grep would not find a folded name.
-TABLE_WIDTH = 4096
 _NON_ASCII = re.compile(r"[^\n -~]+")
 
 
@@ -75,20 +72,13 @@ def print_bytes(value: bytes) -> None:
     sys.stdout.buffer.flush()
 
 
-def print_table(table: RenderableType) -> None:
-    """Print a table. Each row is one line, even if the terminal is narrower: a name that is divided
-    between two lines could not be copied.
-    """
-    from rich.console import Console
-
-    console = Console(highlight=False, markup=False, emoji=False)
-    options = console.options.update(width=TABLE_WIDTH)  # with TERM=dumb, Rich ignores Console(width=...)
+def print_table(table: Table) -> None:
+    is_unicode = (sys.stdout.encoding or "utf-8").lower().startswith("utf")
     with suppress(BrokenPipeError):
-        for line in console.render_lines(table, options, pad=False):
-            print("".join(segment.text for segment in line).rstrip())
+        sys.stdout.writelines(f"{line}\n" for line in render_table(table, is_unicode=is_unicode))
 
 
-def print_json_or_table(response: Response[T], build_table: Callable[[T], RenderableType], *, as_json: bool) -> None:
+def print_json_or_table(response: Response[T], build_table: Callable[[T], Table], *, as_json: bool) -> None:
     if as_json:
         print_indented_json(response.raw)
     else:

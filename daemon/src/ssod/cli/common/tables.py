@@ -8,10 +8,9 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ssod.cli.common.output import escape_for_terminal
+from ssod.cli.common.table_layout import Table
 
 if TYPE_CHECKING:
-    from rich.table import Table
-
     from ssod.core.history import HistoryLimits
     from ssod.schemas.access import Roles
     from ssod.schemas.applications import Application, Applications, Config, Configs, UnitCredentials
@@ -24,31 +23,18 @@ MASKED_PLACEHOLDER = "(masked)"
 EMPTY_CELL_TEXT = "-"
 
 
+def _format_cell(cell: str | None) -> str:
+    return escape_for_terminal(EMPTY_CELL_TEXT if cell is None else cell)
+
+
 def build_table(columns: Sequence[str], rows: Iterable[Sequence[str | None]]) -> Table:
     """A table with a heading."""
-    from rich import box
-    from rich.table import Table
-    from rich.text import Text
-
-    table = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
-    for column in columns:
-        table.add_column(column, overflow="fold")
-    for row in rows:
-        table.add_row(*(Text(escape_for_terminal(EMPTY_CELL_TEXT if cell is None else cell)) for cell in row))
-    return table
+    return Table([list(map(_format_cell, row)) for row in rows], columns)
 
 
 def key_value_table(rows: Iterable[tuple[str, str | None]]) -> Table:
     """A table with names on the left and values on the right."""
-    from rich.table import Table
-    from rich.text import Text
-
-    table = Table(box=None, show_header=False, pad_edge=False)
-    table.add_column(no_wrap=True)
-    table.add_column(overflow="fold")
-    for name, value in rows:
-        table.add_row(Text(name), Text(escape_for_terminal(EMPTY_CELL_TEXT if value is None else value)))
-    return table
+    return Table([(name, _format_cell(value)) for name, value in rows])
 
 
 def format_yes_no(value: bool | None) -> str | None:
@@ -114,8 +100,7 @@ def secret_table(secret: Secret) -> Table:
             ("sealed copy here", format_key_id(secret.sealed_key_id, secret.current_key_id)),
             (
                 "backup",
-                f"{format_key_id(backup.key_id, secret.current_key_id)}, verified {backup.verified_at}"
-                f" at {backup.place or 'an unnamed place'}"
+                f"{format_key_id(backup.key_id, secret.current_key_id)}, verified {backup.verified_at} at {backup.place or 'an unnamed place'}"
                 if backup
                 else "NONE VERIFIED",
             ),
@@ -204,10 +189,7 @@ def _format_flag(value: bool | int) -> str:
 def roles_table(listing: Roles) -> Table:
     return build_table(
         ["role", "members", "in this server's configuration"],
-        [
-            [role.role, ", ".join([*role.members, *(f"{each} (lost)" for each in role.lost)]), ", ".join(role.configured)]
-            for role in listing.roles
-        ],
+        [[role.role, ", ".join([*role.members, *(f"{each} (lost)" for each in role.lost)]), ", ".join(role.configured)] for role in listing.roles],
     )
 
 

@@ -9,7 +9,7 @@ from ssod.cli.common.tables import build_table
 from ssod.schemas.history import History, HistoryVersion, RecordedChange, RestoredEntry
 
 if TYPE_CHECKING:
-    from rich.table import Table
+    from ssod.cli.common.table_layout import Table
 
 
 def format_versions(numbers: Iterable[int]) -> str:
