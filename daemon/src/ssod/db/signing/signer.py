@@ -1,37 +1,27 @@
-"""Signs and checks the rows of one transaction. Never sign a row that was read from the database without checking it first."""
+"""Signs the rows of one transaction. Never sign a row that was read from the database without checking it first."""
 
 import os
 from collections.abc import Iterable, Mapping
 from datetime import datetime
-from types import MappingProxyType
 from typing import Any, NamedTuple
 
-from ssod.core.crypto.envelope import cut_key_id, is_envelope
-from ssod.core.crypto.keyring import Keyring, decrypt_only_error
-from ssod.core.crypto.signature import hash_value, open_signature, seal_signature
+from ssod.core.crypto.keyring import decrypt_only_error
+from ssod.core.crypto.signature import seal_signature
 from ssod.core.history import UNKNOWN_AUTHOR, Author
 from ssod.core.rights import (
     NEVER_WITHDRAWN,
-    PUT_BACK_CAUSES,
-    Cause,
     RowId,
     Signature,
-    Verdict,
     Withdrawal,
     identity_right,
-    judge_age,
-    rejected_row_error,
     row_right,
 )
 from ssod.core.row_states import ChangeNumber, Counts, RowState, SignedRow
 from ssod.core.withdrawal_keys import DestroyedVersion, RemovedField, to_key
 from ssod.db.clock import as_utc
+from ssod.db.signing.checker import NO_PLAINTEXTS, NO_VALUES, RowChecker, hash_values
 from ssod.db.signing.state import RightsState
 from ssod.db.signing.tables import RECORDED_TABLES, Columns, Envelopes, Plaintexts, SignedTable
-from ssod.errors import Rejected, SsodError
-
-_NO_VALUES: Envelopes = MappingProxyType({})
-_NO_PLAINTEXTS: Plaintexts = MappingProxyType({})
 
 
 class RowOrigin(NamedTuple):
@@ -42,23 +32,15 @@ class RowOrigin(NamedTuple):
     is_cached: bool = False
 
 
-class RowSigner:
-    """Create it before the transaction reads. It judges by what the server knew at that moment. Otherwise, a change by another
-    transaction would make a row that was read just before it look as if somebody had put it back.
-    """
-
+class RowSigner(RowChecker):
     def __init__(self, state: RightsState) -> None:
-        self.state = state
-        self._sequence = state.sequence
-        self._withdrawals = state.withdrawals_by_environment
+        super().__init__(state)
         self._new_withdrawals: dict[str, Withdrawal] = {}
         self._new_removals: dict[str, Withdrawal] = {}
         self._database_time: float | None = None
         self._written: dict[RowId, Signature] = {}
-        self._only_if_seen = False
-        self._copied_stamps: dict[RowId, int] | None = None
+        self._copied_stamps: dict[RowId, int] = {}
         self._floors: dict[RowId, int] = {}
-        self.decisions = state.decisions
         # What this transaction has signed or deleted. db/change_records.py gives it a number, and records it.
         self.changes: dict[RowId, RowState] = {}
         self._origins: dict[RowId, RowOrigin] = {}
@@ -70,21 +52,12 @@ class RowSigner:
         self.checked_counts: Counts = {}
         # Set this in a transaction that only takes access away.
         self.may_change_held = False
-        self._own_keyring: Keyring | None = None
-
-    def use_keyring(self, keyring: Keyring | None) -> None:
-        """Use a keyring that the server does not have yet."""
-        self._own_keyring = keyring
-
-    def skip_unseen(self) -> None:
-        """Call this before work on many rows, so that they do not displace the rows that programs use from the server's memory."""
-        self._only_if_seen = True
 
     def copy_rows(self, stamps: Mapping[RowId, int]) -> None:
         """From now on, this transaction repairs what the database has lost. These rows keep their stamps, older rows count
         despite newer ones, and nothing is withdrawn.
         """
-        self._copied_stamps, self.may_change_held = dict(stamps), True
+        self._copied_stamps, self.is_copying, self.may_change_held = dict(stamps), True, True
 
     def note_checked(self, application: str, counts: Counts) -> None:
         self.checked_applications.add(application)
@@ -99,117 +72,8 @@ class RowSigner:
         self._floors[row] = max(stamp, self._floors.get(row, 0))
 
     @property
-    def is_copying(self) -> bool:
-        return self._copied_stamps is not None
-
-    @property
-    def keyring(self) -> Keyring | None:
-        return self._own_keyring or self.state.host.keyring
-
-    @property
     def can_sign(self) -> bool:
         return self.keyring is not None and not self.keyring.decrypt_only
-
-    def decrypt_values(self, table: SignedTable, row: Columns, values: Envelopes, known: Plaintexts = _NO_PLAINTEXTS) -> Plaintexts:
-        """Leaves out values that cannot be decrypted. Pass the result to the other methods, so that they need not decrypt again."""
-        return _decrypt_values(self.keyring, table, table.row_id(row), values, known)
-
-    def inspect(
-        self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
-    ) -> Verdict:
-        """Judge a row, and report nothing."""
-        keyring, row_id, sealed = self.keyring, table.row_id(row), row["signature"]
-        if keyring is None or sealed is None:
-            return Verdict("unchecked" if keyring is None else "unsigned")
-        seen, content = self.state.seen(row_id), table.hash_content(row)
-        signature = self._open(keyring, row_id, sealed)
-        if signature is None:
-            may_be_real = self.lacks_secret_of([sealed])
-            is_known = seen is not None and bool(content) and seen.content == content and table.values is None
-            if seen is None or not is_known or not (may_be_real or self._is_pruned(sealed)):
-                return Verdict("unchecked" if may_be_real else "altered")
-            # After a missed rotation, or with a database from before a prune, go on using the rights that were checked before.
-            signature = Signature(seen.signed_at, content)
-        if signature.content != content:
-            return Verdict("altered")
-        # Values may be missing, because release 0.5.0 removed a field without signing each row again. The copy knows their number.
-        if not _hash_values(keyring, table, row_id, values, known) <= signature.values:
-            return Verdict("unchecked" if self.lacks_secret_of(values.values()) else "altered")
-        newest = seen.signed_at if seen is not None and seen.sequence <= self._sequence else 0
-        withdrawals = self._withdrawals.get(keyring.environment, {})
-        return judge_age(signature, table.rights_of(row), withdrawals, 0 if self.is_copying else newest)
-
-    def read_stamp(self, table: SignedTable, row: Columns | None) -> int:
-        """The time of a row's signature, or 0. This does not check that the signature fits the row."""
-        if row is None or self.keyring is None or row["signature"] is None:
-            return 0
-        signature = self._open(self.keyring, table.row_id(row), row["signature"])
-        return signature.signed_at if signature is not None else 0
-
-    def omit_removed_fields(self, table: SignedTable, row: Columns, values: Envelopes) -> dict[str, bytes]:
-        """The values of a checked row that count. A restore can bring back the value of a field that was removed since. Whoever may
-        read a later field with that name must not get it.
-        """
-        application = row["application"]
-        stamp = self.read_stamp(table, row) if any(self.decisions.find_removal(application, each) for each in values) else 0
-        removed = self.decisions.find_removed_fields(application, values, stamp)
-        return {field: each for field, each in values.items() if field not in removed}
-
-    def _open(self, keyring: Keyring, row: RowId, sealed: bytes) -> Signature | None:
-        try:
-            return None if self._is_pruned(sealed) else open_signature(keyring, row, sealed)
-        except Rejected:
-            return None
-
-    def _is_pruned(self, sealed: bytes | None) -> bool:
-        return sealed is not None and cut_key_id(sealed) in self.state.host.pruned_key_ids
-
-    def lacks_secret_of(self, envelopes: Iterable[bytes]) -> bool:
-        key_ids = {cut_key_id(each) for each in envelopes if is_envelope(each)}
-        return any(map(self.state.host.may_lack_secret, key_ids - self.state.signing_key_ids()))
-
-    def check(
-        self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
-    ) -> Verdict:
-        """Judge a row before it is used, and report it if it fails."""
-        return self.report(table, row, self.inspect(table, row, values, known))
-
-    def report(self, table: SignedTable, row: Columns, verdict: Verdict) -> Verdict:
-        row_id = table.row_id(row)
-        is_explained = verdict.cause in PUT_BACK_CAUSES and self.state.has_gone_back
-        if verdict.cause is None or is_explained or (verdict.cause == "unchecked" and not self._is_pruned(row["signature"])):
-            self.state.clear_rejections([row_id])
-        else:
-            self.state.reject(row_id, verdict.cause)
-        if verdict.signature is not None:
-            only_if_seen = self._only_if_seen and table.values is not None
-            self.state.remember(row_id, verdict.signature, self._sequence, only_if_seen=only_if_seen)
-        return verdict
-
-    def check_to_replace(
-        self, table: SignedTable, row: Columns, values: Envelopes, known: Plaintexts = _NO_PLAINTEXTS
-    ) -> Cause | None:
-        """Why a row that a caller wants to replace does not count, or None. Raises NoKeyring if this server cannot check it."""
-        cause = self.check(table, row, values, known).cause
-        if cause == "unchecked":
-            raise self.state.missing_secret_error()
-        return cause
-
-    def require(
-        self, table: SignedTable, row: Columns, values: Envelopes = _NO_VALUES, known: Plaintexts = _NO_PLAINTEXTS
-    ) -> Signature:
-        """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted."""
-        (cause, signature, _unused), row_id = self.check(table, row, values, known), table.row_id(row)
-        if cause is None:
-            assert signature is not None  # noqa: S101  only a signed row counts
-            return signature
-        if (keyring := self.keyring) is not None and table.values is not None:
-            for field, envelope in values.items():
-                keyring.decrypt(table.values.place(row_id.key[0], row_id.key[1], field), envelope)
-        raise self.refusal(row_id, cause)
-
-    def refusal(self, row: RowId, cause: Cause) -> SsodError:
-        return self.state.missing_secret_error() if cause == "unchecked" else rejected_row_error(row, cause)
 
     def require_keyring(self) -> None:
         """Raises NoKeyring if the server cannot check or sign a row."""
@@ -223,8 +87,8 @@ class RowSigner:
         table: SignedTable,
         row: Columns,
         old: Columns | None = None,
-        values: Envelopes = _NO_VALUES,
-        known: Plaintexts = _NO_PLAINTEXTS,
+        values: Envelopes = NO_VALUES,
+        known: Plaintexts = NO_PLAINTEXTS,
         *,
         is_partial: bool = False,
     ) -> dict[str, Any]:
@@ -238,7 +102,7 @@ class RowSigner:
             if row.get("disabled_at") is not None:  # `sso disable` needs no signature
                 self.record(table, row_id, RowState(replaced_at + 1, "disabled"))
             return {**row, "signature": None}
-        if self._copied_stamps is not None and row_id in self._copied_stamps:
+        if row_id in self._copied_stamps:
             signed_at = self._copied_stamps[row_id]
         else:
             # A signature must be newer than all that it replaces, even if a clock has gone back.
@@ -246,7 +110,7 @@ class RowSigner:
             signed_at = max(self._now(), 1 + max(replaced_at, self._newest_known(row_id, rights), *removals))
             renewed = [right for right in table.renewable_rights(row) if self._withdrawal(right).is_active]
             self._new_withdrawals |= dict.fromkeys(renewed, Withdrawal(signed_at, False))
-        signature = Signature(signed_at, table.hash_content(row), _hash_values(keyring, table, row_id, values, known))
+        signature = Signature(signed_at, table.hash_content(row), hash_values(keyring, table, row_id, values, known))
         self._written[row_id] = signature
         signed = {**row, "signature": seal_signature(keyring, row_id, signature, os.urandom)}
         origin = self._origins.get(row_id, RowOrigin())
@@ -284,16 +148,14 @@ class RowSigner:
         unsent, self._unsent = self._unsent, set()
         return {row: self.changes[row] for row in unsent if row in self.changes}
 
-    def carry_over(
-        self, table: SignedTable, old: Columns, new: Columns, values: tuple[Envelopes, Envelopes] = ({}, {})
-    ) -> dict[str, Any]:
+    def carry_over(self, table: SignedTable, old: Columns, new: Columns, values: tuple[Envelopes, Envelopes] = ({}, {})) -> dict[str, Any]:
         """Return `new`, signed only if `old` is. It keeps the time of signing, so that withdrawals still apply. `values` are those
         of both rows.
         """
         keyring, row_id, valid = self.keyring, table.row_id(new), self.inspect(table, old, values[0]).signature
         if keyring is None or valid is None:
             return {**new, "signature": None}
-        signature = Signature(valid.signed_at, table.hash_content(new), _hash_values(keyring, table, row_id, values[1]))
+        signature = Signature(valid.signed_at, table.hash_content(new), hash_values(keyring, table, row_id, values[1]))
         return {**new, "signature": seal_signature(keyring, row_id, signature, os.urandom)}
 
     def delete(self, table: SignedTable, old: Columns) -> None:
@@ -301,9 +163,7 @@ class RowSigner:
         row, stamp = table.row_id(old), self._replace(table, old, None) + 1
         self._written[row] = Signature(stamp, b"")
         author = self._origins.get(row, RowOrigin()).author._replace(origin=None)
-        self.record(
-            table, row, RowState(stamp, "deleted", table.application_of(old), version=old.get("version") or 0, author=author)
-        )
+        self.record(table, row, RowState(stamp, "deleted", table.application_of(old), version=old.get("version") or 0, author=author))
 
     def _replace(self, table: SignedTable, old: Columns, kept: frozenset[str] | None) -> int:
         """Withdraw the rights of `old` that are not `kept`. None means that the row is deleted. Returns the time that a new
@@ -386,29 +246,3 @@ class RowSigner:
         """
         if active := {right: each for right, each in self._new_withdrawals.items() if each.is_active}:
             self.state.withdraw(self.state.host.environment_id, active)
-
-
-def _decrypt_values(keyring: Keyring | None, table: SignedTable, row: RowId, values: Envelopes, known: Plaintexts) -> Plaintexts:
-    plaintexts = {}
-    for each in values.items():
-        if each in known:
-            plaintexts[each] = known[each]
-        elif keyring is not None and table.values is not None:
-            try:
-                plaintexts[each] = keyring.decrypt(table.values.place(row.key[0], row.key[1], each[0]), each[1])
-            except Rejected:
-                continue
-    return plaintexts
-
-
-def _hash_values(
-    keyring: Keyring, table: SignedTable, row: RowId, values: Envelopes, known: Plaintexts = _NO_PLAINTEXTS
-) -> frozenset[bytes]:
-    """A hash of a plaintext stays the same in a rotation. If a value cannot be decrypted, hash its ciphertext, under a name that
-    no field has. Otherwise, somebody could store a guess as the ciphertext, and see whether the row is rejected.
-    """
-    plaintexts = _decrypt_values(keyring, table, row, values, known)
-    return frozenset(
-        hash_value(each[0], plaintexts[each]) if each in plaintexts else hash_value(f"\0{each[0]}", each[1])
-        for each in values.items()
-    )
