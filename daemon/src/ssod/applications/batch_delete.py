@@ -12,7 +12,7 @@ from sqlalchemy import Connection, func, select
 
 from ssod.core.history import Author, EntryKind
 from ssod.db.entries import ENTRY_TABLES, MAX_BATCH_BYTES, entries_per_transaction, name_column, take_batch, value_table
-from ssod.db.entry_writer import delete_entries, delete_fields
+from ssod.db.entry_deletion import delete_entries, delete_fields
 from ssod.db.records import ALL_DATA_MARKER, Application
 from ssod.db.signing.connection import SigningConnection
 
@@ -76,9 +76,7 @@ def delete_data_batch(
     return DeletionCursor(after.table, names[-1])
 
 
-def delete_data_at_once(
-    connection: SigningConnection, application: Application, deleting: Collection[str], author: Author, batch_size: int
-) -> None:
+def delete_data_at_once(connection: SigningConnection, application: Application, deleting: Collection[str], author: Author, batch_size: int) -> None:
     """Use this if the data does not exceed one batch."""
     for table in range(len(_KINDS)):
         delete_data_batch(connection, application, deleting, author, DeletionCursor(table, ""), batch_size)

@@ -17,10 +17,10 @@ from ssod.db.clock import as_utc, from_microseconds
 from ssod.db.config_notes import parse_notes
 from ssod.db.database import Database, Repository
 from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry_not_found_error
+from ssod.db.entry_deletion import delete_entries
 from ssod.db.entry_writer import (
     EntryWrite,
     WrittenEntry,
-    delete_entries,
     draft_entries,
     refuse_to_generate_if_deleted,
     write_entries,

@@ -1,4 +1,4 @@
-"""The one writer of configurations and mappings: it checks the old row, records the history, signs, writes and announces.
+"""Writes configurations and mappings: it checks the old row, records the history, signs, writes and announces.
 
 However many entries there are, it reads with one statement and writes with another. Callers limit the size of a batch.
 A large batch is encrypted and signed before its transaction, as a `Draft`.
@@ -129,9 +129,7 @@ class Draft(NamedTuple):
     written: list[WrittenEntry]
 
 
-def draft_entries(
-    database: Database, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache
-) -> Draft | None:
+def draft_entries(database: Database, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache) -> Draft | None:
     """Do the work of `write_entries` without a lock, so that no other writer waits for this host's CPU. Returns None if there is
     little to do, or if the writes are refused. Then `write_entries` decides, because its transaction may add their application.
     """
@@ -144,7 +142,7 @@ def draft_entries(
         with index_scan_read(database) as connection:
             draft = _make_draft(connection, kind, writes, applications)
             signer.take_over(connection.signer)
-    except (NotFound, Refused, Rejected):
+    except NotFound, Refused, Rejected:
         return None
     if database.dialect_name == "postgresql":
         draft.rows.encode_ahead()
@@ -189,9 +187,7 @@ def _take_over_if_current(connection: SigningConnection, kind: EntryKind, draft:
     return True
 
 
-def _make_draft(
-    connection: SigningConnection, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache
-) -> Draft:
+def _make_draft(connection: SigningConnection, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache) -> Draft:
     key_id = _signing_key_id(connection)
     if len(writes) > MAX_ANNOUNCED_CHANGES:
         connection.signer.skip_unseen()
@@ -212,9 +208,7 @@ def _make_draft(
     return Draft(basis, key_id, connection.signer, history.rows, written)
 
 
-def _add_write(
-    history: HistoryWriter, kind: EntryKind, application: Application, write: EntryWrite, basis: WriteBasis
-) -> WrittenEntry:
+def _add_write(history: HistoryWriter, kind: EntryKind, application: Application, write: EntryWrite, basis: WriteBasis) -> WrittenEntry:
     table, signer, rows = ENTRY_TABLES[kind], history.connection.signer, history.rows
     options, context = write.options, write.context
     stored, newest = basis.entries.get((write.application, write.name)), basis.newest[write.application, write.name]
@@ -237,10 +231,7 @@ def _add_write(
     changes, attributes = Changes(sorted(write.envelopes), [], []), []
     if stored is not None and not old.is_rejected:
         # A value that cannot be decrypted is compared as a ciphertext.
-        before, after = (
-            {name: plaintexts.get((name, each), each) for name, each in envelopes.items()}
-            for envelopes in (present, {**kept, **write.envelopes})
-        )
+        before, after = ({name: plaintexts.get((name, each), each) for name, each in envelopes.items()} for envelopes in (present, {**kept, **write.envelopes}))
         changes = diff_fields(before, after)
         attributes = [name for name in table.signed_columns if stored.row[name] != write.attributes.get(name)]
     notes = NO_NOTES
@@ -292,9 +283,7 @@ def _plan_notes(
     """The notes of a configuration's new version, and the names of what changes besides its values."""
     options, before = write.options, read_current_notes(connection, stored.row) if stored else NO_NOTES
     base, new_values = (before, changes.names) if options.notes is None else (options.notes, [])
-    notes = plan_notes(
-        base, options.dates, values.keys(), new_values, find_certificates(values), int(write.context.now.timestamp())
-    )
+    notes = plan_notes(base, options.dates, values.keys(), new_values, find_certificates(values), int(write.context.now.timestamp()))
     if activated := options.activated or before.activated:
         notes = replace_struct(notes, activated=activated)
     changes_target = notes.activated != before.activated
@@ -311,9 +300,7 @@ def _require_fit(kind: EntryKind, writes: Sequence[EntryWrite], applications: Ma
         elif problem := mapping_problem(application.type, {one.name for one in application.fields}, each.name, each.envelopes):
             problems.append((application.name, f"{each.name}: {problem}"))
     if problems:
-        raise InvalidValue(
-            "application {} cannot keep this: {}".format(*problems[0]), conditions=[text for _unused, text in problems]
-        )
+        raise InvalidValue("application {} cannot keep this: {}".format(*problems[0]), conditions=[text for _unused, text in problems])
 
 
 def _require_expected_versions(
@@ -357,83 +344,11 @@ def _newest_own_version(connection: SigningConnection, application: Application,
     return connection.scalar(entry.where(is_in_periods(periods))) or 0
 
 
-def refuse_to_generate_if_deleted(
-    connection: SigningConnection, application: Application, name: str, newest: NewestVersions
-) -> None:
+def refuse_to_generate_if_deleted(connection: SigningConnection, application: Application, name: str, newest: NewestVersions) -> None:
     """For a configuration that does not exist. If `undelete` can bring it back, a target probably still expects its password."""
     if newest.kept and newest.kept == newest.recorded == _newest_own_version(connection, application, name):
         entry = f"{application.name} {name}"
         raise ConfigDeleted(
             f"configuration {application.name}/{name} is deleted, and a generated value would differ from the one that is in use",
-            next_step=f"bring it back with `ssoctl config undelete {entry}`. For new values, first run"
-            f" `ssoctl config destroy {entry} --version {newest.kept}`",
+            next_step=f"bring it back with `ssoctl config undelete {entry}`. For new values, first run `ssoctl config destroy {entry} --version {newest.kept}`",
         )
-
-
-def delete_entries(
-    connection: SigningConnection, kind: EntryKind, application: Application, versions: Mapping[str, int | None], author: Author
-) -> dict[str, int]:
-    """Move entries into the history, and return their versions by name. Leaves out an entry that does not exist, or is not at its
-    version in `versions`. There, None means any.
-    """
-    table = ENTRY_TABLES[kind]
-    history, basis = _begin(connection, kind, application, versions, author)
-    numbers = {}
-    for (_unused, name), stored in basis.entries.items():
-        if versions[name] in (None, stored.version):
-            content = open_entry(connection.signer, kind, application, stored).archived
-            change = EntryChange(name=name, action="delete", current=stored.version, content=content)
-            numbers[name] = history.record(application, kind, change, basis.newest[application.name, name])
-            for each in (value_table(kind), table.table):
-                history.rows.delete(each, _key_of(kind, stored))
-            connection.signer.delete(table, stored.row)
-            history.rows.announce(Change(kind, application.name, name))
-    history.rows.send(connection)
-    return numbers
-
-
-def delete_fields(
-    connection: SigningConnection,
-    kind: EntryKind,
-    application: Application,
-    names: Collection[str],
-    fields: Collection[str],
-    author: Author,
-) -> None:
-    """Each entry that has one of these fields gets a new version. In a repair, it keeps its stamp, so a lost change wins."""
-    table, signer = ENTRY_TABLES[kind], connection.signer
-    history, basis = _begin(connection, kind, application, names, author)
-    for (_unused, name), stored in basis.entries.items():
-        if stored.envelopes.keys().isdisjoint(fields):
-            continue
-        opened, counted = open_entry(signer, kind, application, stored), signer.omit_removed_fields(table, *stored)
-        kept = {field: each for field, each in counted.items() if field not in fields}
-        removed = sorted(stored.envelopes.keys() - kept.keys())
-        change = EntryChange(
-            name=name, action="change", current=stored.version, content=opened.archived, fields=removed, removed=removed
-        )
-        # A rollback of the application may need the oldest version next.
-        version = history.record(application, kind, change, basis.newest[application.name, name], trim=False)
-        row = {column: stored.row[column] for column in table.column_names} | {"version": version}
-        if kind == "config":
-            row |= note_columns(read_current_notes(connection, stored.row).only(kept), version)
-        if not opened.is_rejected:
-            if signer.is_copying:
-                signer.copy_rows({RowId(kind, (application.name, name)): signer.read_stamp(table, row)})
-            row = signer.sign(table, row, stored.row, kept, opened.plaintexts, is_partial=True)
-        history.rows.put(table.table, row)
-        for each in removed:
-            history.rows.delete(value_table(kind), _key_of(kind, stored) | {"field": each})
-        history.rows.announce(Change(kind, application.name, name))
-    history.rows.send(connection)
-
-
-def _begin(
-    connection: SigningConnection, kind: EntryKind, application: Application, names: Collection[str], author: Author
-) -> tuple[HistoryWriter, WriteBasis]:
-    basis = read_write_basis(connection, kind, [(application.name, name) for name in names])
-    return HistoryWriter(connection, author, basis.next_history_time, batch_size=len(names)), basis
-
-
-def _key_of(kind: EntryKind, stored: StoredEntry) -> dict[str, str]:
-    return {name: stored.row[name] for name in ENTRY_TABLES[kind].key_columns}

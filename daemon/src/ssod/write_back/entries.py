@@ -22,7 +22,8 @@ from ssod.db.changes import Change, announce_changes
 from ssod.db.clock import as_utc, from_microseconds, to_microseconds
 from ssod.db.config_notes import note_columns, parse_notes
 from ssod.db.entries import read_entries
-from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, delete_entries, delete_fields, write_entries
+from ssod.db.entry_deletion import delete_entries, delete_fields
+from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, write_entries
 from ssod.db.history import read_newest_versions
 from ssod.db.lost_changes import list_open_rows
 from ssod.db.records import Application
@@ -88,9 +89,7 @@ class EntryWriteBack:
     def _plan_accounts(self, application: str) -> None:
         """An account belongs to one principal. Its present owner gives it up if that has a lost change too."""
         batch = self._batch
-        wanted = {
-            row: find_account(each.current) for row, each in self._plans.items() if row.key[0] == application and each.current
-        }
+        wanted = {row: find_account(each.current) for row, each in self._plans.items() if row.key[0] == application and each.current}
         present = read_account_owners(self._connection, application, set(wanted.values()))
         others = [RowId(MAPPINGS.name, (application, each)) for each in present.values()]
         moving = {row.key[1] for row in (*list_open_rows(self._connection, MAPPINGS, others), *batch.found)}
@@ -166,8 +165,7 @@ class EntryWriteBack:
         assert keyring is not None and state.row is not None and table.values is not None  # noqa: S101  it has checked the row
         plaintexts = self._signer.decrypt_values(table, *state.row)
         envelopes = {
-            field: keyring.encrypt(table.values.place(row.key[0], row.key[1], field), value, os.urandom)
-            for (field, _unused), value in plaintexts.items()
+            field: keyring.encrypt(table.values.place(row.key[0], row.key[1], field), value, os.urandom) for (field, _unused), value in plaintexts.items()
         }
         notes, is_new = parse_notes(state.row.columns.get("notes")), state.version == 0
         return EntryWrite(
@@ -230,9 +228,7 @@ def _fit_pending_value(connection: SigningConnection, application: Application, 
         announce_changes(connection, Change("config", application.name, name + PENDING_SUFFIX))
 
 
-def destroy_again(
-    connection: SigningConnection, application_name: str, name: str, author: Author | None
-) -> tuple[Entry, list[int]]:
+def destroy_again(connection: SigningConnection, application_name: str, name: str, author: Author | None) -> tuple[Entry, list[int]]:
     """Destroy the versions that somebody had destroyed and a restore has brought back, and return their numbers.
 
     Without `author`, this only finds them. The current version stays if `keep` of release 0.5.0 has accepted it.
@@ -246,11 +242,7 @@ def destroy_again(
     for number, content in read_all_versions(connection, application, entry):
         if content is None:
             continue
-        is_in_destroyed_entry = not current and decisions.has_withdrawn(
-            DestroyedVersion(*entry.key, content.created_at), content.updated_at
-        )
-        if is_in_destroyed_entry or decisions.has_withdrawn(
-            entry.name_version(content), decisions.generation if number == current else 0
-        ):
+        is_in_destroyed_entry = not current and decisions.has_withdrawn(DestroyedVersion(*entry.key, content.created_at), content.updated_at)
+        if is_in_destroyed_entry or decisions.has_withdrawn(entry.name_version(content), decisions.generation if number == current else 0):
             numbers.append(number)
     return entry, destroy_versions(connection, application, entry, numbers, author) if numbers and author else sorted(numbers)
