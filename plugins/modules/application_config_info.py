@@ -82,20 +82,39 @@ configs:
       version_added: 0.3.0
 """
 
-from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient
+from ansible_collections.holdfast.sso.plugins.module_utils._api.client import SsodClient, SsodRefusal
 from ansible_collections.holdfast.sso.plugins.module_utils._api.module import Fields, SsoModule
 from ansible_collections.holdfast.sso.plugins.module_utils._api.views import application_config_view
 
+MAX_NAMES_PER_BATCH = 1000
+
+
+def read_one_by_one(api: SsodClient, application: str, names: list[str]) -> list[Fields]:
+    configs = (api.find("applications", application, "config", each) for each in names)
+    return [config for config in configs if config is not None]
+
+
+def read_all(api: SsodClient, application: str) -> list[Fields]:
+    """If a configuration is deleted between the list and the reading, it is left out."""
+    listing = api.find("applications", application, "config")
+    names = [config["name"] for config in listing["configs"]] if listing else []
+    configs: list[Fields] = []
+    while names:
+        try:
+            batch = api.post("applications", application, "config-batch", body={"names": names[:MAX_NAMES_PER_BATCH]})
+        except SsodRefusal as refusal:
+            if refusal.status != 404:
+                raise
+            # The server has release 0.5.0, or the application was just deleted.
+            return configs + read_one_by_one(api, application, names)
+        configs += batch["configs"]
+        names = batch["remaining"] + names[MAX_NAMES_PER_BATCH:]
+    return configs
+
 
 def read_application_configs(api: SsodClient, application: str, name: str | None) -> list[Fields]:
-    """All existing configurations. If one is deleted between the list and the reading, it is left out."""
-    if name is not None:
-        names = [name]
-    else:
-        listing = api.find("applications", application, "config")
-        names = [config["name"] for config in listing["configs"]] if listing else []
-    configs = [api.find("applications", application, "config", each) for each in names]
-    return [application_config_view(config) for config in configs if config is not None]
+    configs = read_all(api, application) if name is None else read_one_by_one(api, application, [name])
+    return [application_config_view(config) for config in configs]
 
 
 def main() -> None:

@@ -11,8 +11,10 @@ from simulation_fixtures import Run
 from timeline import Timeline
 
 from ssod.applications.config_reader import DecryptedConfig
+from ssod.core.limits import MAX_FIELD_VALUE_LENGTH
+from ssod.db.entries import MAX_BATCH_BYTES
 from ssod.db.entry_writer import WriteOptions
-from ssod.errors import ApplicationDisabled, ConfigNotFound, RowNotTrusted, SsoDisabled
+from ssod.errors import ApplicationDisabled, ConfigNotFound, InvalidValue, RowNotTrusted, SsoDisabled
 
 VALUES = {"host": "h", "password": "p"}
 
@@ -58,6 +60,37 @@ def test_each_way_to_read_masks_audits_and_refuses_alike(run: Run) -> None:
         for way in ways:
             with pytest.raises(SsoDisabled):
                 await read(m1, way, reveal=False)
+
+    run(scenario)
+
+
+def test_batch_masks_audits_and_refuses_like_single_reads(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1 = await server_with_values(world)
+        await write(m1, "out", VALUES | {"host": "other"})
+        m1.audit.lines.clear()
+        singles = [await m1.configs.get(USER, "store", name, reveal=False) for name in ("out", "in")]
+        assert await m1.configs.get_first(USER, "store", ["out", "absent", "in", "out"]) == (singles, [])
+        assert [each.properties for each in singles] == [{"host": "other"}, {"host": "h"}]
+        assert [line[1:3] for line in m1.audit.lines] == [("read configuration", f"store/{name}") for name in ("out", "in")] * 2
+        with pytest.raises(InvalidValue):
+            await m1.configs.get_first(USER, "store", ["i\0n"])
+        await define(m1, "store", enabled=False)
+        with pytest.raises(ApplicationDisabled):
+            await m1.configs.get_first(USER, "store", ["in"])
+
+    run(scenario)
+
+
+def test_batch_of_large_configurations_names_the_remaining_ones(run: Run) -> None:
+    async def scenario(world: World) -> None:
+        m1, value = await server_with_values(world), "x" * MAX_FIELD_VALUE_LENGTH
+        names = [f"large{number}" for number in range(MAX_BATCH_BYTES // len(value) // 2 + 2)]
+        for name in names:
+            await write(m1, name, {"host": value, "password": value})
+        configs, remaining = await m1.configs.get_first(USER, "store", names)
+        assert configs and remaining
+        assert [*(each.record.name for each in configs), *remaining] == names
 
     run(scenario)
 

@@ -493,6 +493,11 @@ class FakeSsod(fake_mappings.FakeMappings, fake_rotation.FakeRotation):
             "expires": {},
         }
 
+    def get_config_batch(self, application: str, body: dict[str, t.Any], **_unused: t.Any) -> dict[str, t.Any]:
+        """Only two configurations fit into an answer."""
+        names = [name for name in body["names"][:2] if (application, name) in self.state["configs"]]
+        return {"configs": [self.get_config(application, name) for name in names], "remaining": body["names"][2:]}
+
     def put_config(self, application: str, name: str, body: dict[str, t.Any], dry_run: bool, **_unused: t.Any) -> dict[str, t.Any]:
         declared = {field["name"] for field in self.get_application(application)["fields"]}
         desired = fake_mappings.decode_values(body, "properties") or {}
@@ -575,6 +580,7 @@ ROUTES: list[tuple[str, str, t.Callable[..., dict[str, t.Any]]]] = [
     ("PUT", "/v1/applications/([^/]+)", FakeSsod.put_application),
     ("DELETE", "/v1/applications/([^/]+)", FakeSsod.delete_application),
     ("GET", "/v1/applications/([^/]+)/config", FakeSsod.list_configs),
+    ("POST", "/v1/applications/([^/]+)/config-batch", FakeSsod.get_config_batch),
     ("GET", "/v1/applications/([^/]+)/config/([^/]+)", FakeSsod.get_config),
     ("GET", "/v1/applications/([^/]+)/config/([^/]+)/history", FakeSsod.get_config_history),
     ("GET", "/v1/applications/([^/]+)/mappings/([^/]+)/history", FakeSsod.get_config_history),

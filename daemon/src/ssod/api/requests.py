@@ -53,6 +53,10 @@ class DecryptBatchBody(RequestBody):
     ciphertexts: Annotated[list[str], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)]
 
 
+class ConfigBatchBody(RequestBody):
+    names: Annotated[list[Name], msgspec.Meta(min_length=1, max_length=MAX_ITEMS_PER_BATCH)]
+
+
 class FlagsBody(RequestBody):
     """Flags that are missing keep their value."""
 

@@ -4,7 +4,7 @@ A cache keeps the encrypted values that this server has read (common/cache.py).
 """
 
 import hashlib
-from collections.abc import Awaitable, Callable, Container, Mapping
+from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
@@ -12,12 +12,14 @@ from typing import NamedTuple
 import msgspec
 
 from ssod.access.authorizer import Permit
-from ssod.applications.config_repository import ConfigRepository, config_from_row, open_copied_config, rank_config
+from ssod.applications.config_repository import ConfigRepository, OpenedConfig, config_from_row, open_copied_config, rank_config
 from ssod.common.cache import Cache, CacheLimits, Key
+from ssod.common.pacing import yield_periodically
 from ssod.common.ports import Call
 from ssod.core.crypto.envelope import CiphertextPlace, cut_key_id
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place
+from ssod.core.names import require_valid_name
 from ssod.core.rights import RowId
 from ssod.core.row_states import RowState
 from ssod.db.changes import Change
@@ -106,6 +108,15 @@ def _cache_key(application: Application, name: str) -> Key:
     return application.name, (name,), application.identity
 
 
+def _with_served_fields(application: Application, cached: _CachedConfig, *, is_provisional: bool) -> _CachedConfig:
+    envelopes = application.omit_deleting_fields(cached.record.envelopes) if application.deleting else cached.record.envelopes
+    if is_provisional or cached.lost_at is not None:  # the application may have lost a field since
+        envelopes = {field.name: envelopes[field.name] for field in application.fields if field.name in envelopes}
+    if envelopes is cached.record.envelopes:
+        return cached
+    return cached._replace(record=cached.record._replace(envelopes=envelopes), responses={})
+
+
 def _masked_fields(application: Application, record: ConfigRecord) -> list[str]:
     # A field that the application no longer has counts as masked.
     return sorted(record.envelopes.keys() - {field.name for field in application.fields if not field.masked})
@@ -175,7 +186,7 @@ class ConfigReader(ServiceBase):
             opened = await self._executor(self._repository.get_config, application.name, name, application.identity)
             plaintexts = opened.plaintexts
             self._copy.follow([row])
-            return _CachedConfig(opened.record, {}, opened.state, opened.rank, self._node.utc_now() if opened.is_lost else None)
+            return self._to_cached(opened)
 
         async def load_copy() -> tuple[_CachedConfig, datetime]:
             nonlocal plaintexts
@@ -191,12 +202,10 @@ class ConfigReader(ServiceBase):
             cached, cached_at = await self._cache.get_or_load(key, load, load_copy)
         if cached.is_written:  # as after a read from the database
             self._copy.follow([row])
-        envelopes = application.omit_deleting_fields(cached.record.envelopes) if application.deleting else cached.record.envelopes
-        if cached_at is not None or cached.lost_at is not None:  # the application may have lost a field since
-            envelopes = {field.name: envelopes[field.name] for field in application.fields if field.name in envelopes}
-        if envelopes is not cached.record.envelopes:
-            cached = cached._replace(record=cached.record._replace(envelopes=envelopes), responses={})
-        return _ReadConfig(cached, cached_at, plaintexts)
+        return _ReadConfig(_with_served_fields(application, cached, is_provisional=cached_at is not None), cached_at, plaintexts)
+
+    def _to_cached(self, opened: OpenedConfig) -> _CachedConfig:
+        return _CachedConfig(opened.record, {}, opened.state, opened.rank, self._node.utc_now() if opened.is_lost else None)
 
     def _authorize_read(self, call: Call, application: Application, *, reveal: bool) -> Permit:
         """Raises Forbidden, SsoDisabled, ApplicationDisabled."""
@@ -271,16 +280,29 @@ class ConfigReader(ServiceBase):
         permit = self._authorize_read(call, application, reveal=reveal)
         return self._audit_and_decrypt(permit, application, await self._read_through_cache(application, name), reveal=reveal)
 
+    async def get_first(self, call: Call, application_name: str, names: Sequence[str]) -> tuple[list[DecryptedConfig], Sequence[str]]:
+        """Like `get` without `reveal`, for the result of `ConfigRepository.get_first_configs`. This bypasses the cache and the
+        local copy, so that it does not displace what programs use.
+        """
+        application = await self._policy.load_served_application(application_name)
+        permit = self._authorize_read(call, application, reveal=False)
+        self._node.require_not_removed()
+        wanted = list(dict.fromkeys(require_valid_name("configuration", name) for name in names))
+        found, remaining = await self._executor(self._repository.get_first_configs, application.name, wanted, application.identity)
+        configs = []
+        for number, opened in enumerate(found):
+            await yield_periodically(number)
+            cached = _with_served_fields(application, self._to_cached(opened), is_provisional=False)
+            configs.append(self._audit_and_decrypt(permit, application, _ReadConfig(cached, None, opened.plaintexts), reveal=False))
+        return configs, remaining
+
     def _audit_and_decrypt(self, permit: Permit, application: Application, read: _ReadConfig, *, reveal: bool) -> DecryptedConfig:
         keyring, record = self._node.keyring_for_decryption(), read.cached.record
         masked = _masked_fields(application, record)
         key_ids = format_envelope_key_ids(record.envelopes)
         permit.audit(_READ_ACTION_BY_REVEAL[reveal], f"{application.name}/{record.name}", key_ids)
         properties = {
-            field: (
-                read.plaintexts.get((field, envelope))
-                or keyring.decrypt(config_place(application.name, record.name, field), envelope)
-            ).decode()
+            field: (read.plaintexts.get((field, envelope)) or keyring.decrypt(config_place(application.name, record.name, field), envelope)).decode()
             for field, envelope in sorted(record.envelopes.items())
             if reveal or field not in masked
         }

@@ -1,6 +1,6 @@
 """Reads and writes configurations in the SSO database. Values go in and out encrypted."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any, NamedTuple
 
@@ -16,15 +16,9 @@ from ssod.db.bulk import encode_pairs
 from ssod.db.clock import as_utc, from_microseconds
 from ssod.db.config_notes import parse_notes
 from ssod.db.database import Database, Repository
-from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry_not_found_error
+from ssod.db.entries import StoredEntry, entries_from_rows, entries_query, entry_not_found_error, take_first_entries
 from ssod.db.entry_deletion import delete_entries
-from ssod.db.entry_writer import (
-    EntryWrite,
-    WrittenEntry,
-    draft_entries,
-    refuse_to_generate_if_deleted,
-    write_entries,
-)
+from ssod.db.entry_writer import EntryWrite, WrittenEntry, draft_entries, refuse_to_generate_if_deleted, write_entries
 from ssod.db.history import EntryKey, read_newest_versions
 from ssod.db.lost_changes import list_open_rows
 from ssod.db.lost_reads import LostRow, find_lost, require_nothing_lost
@@ -90,9 +84,7 @@ def _summarize_lost(row: RowId, lost: LostRow) -> ConfigSummary:
     """A refused configuration is listed too, because nobody may take it for absent."""
     state = lost.served or lost.newest
     notes = parse_notes(state.row.columns["notes"] if state.row is not None else None)
-    return ConfigSummary(
-        row.key[1], state.version, from_microseconds(state.updated_at or state.stamp), tuple(sorted(state.fields)), notes
-    )
+    return ConfigSummary(row.key[1], state.version, from_microseconds(state.updated_at or state.stamp), tuple(sorted(state.fields)), notes)
 
 
 class ConfigRepository(Repository):
@@ -104,16 +96,11 @@ class ConfigRepository(Repository):
         with self._database.read_only_connection() as connection:
             fields: dict[str, list[str]] = {}
             for name, field in connection.execute(
-                select(t.config_value.c.name, t.config_value.c.field)
-                .where(t.config_value.c.application == application)
-                .order_by(t.config_value.c.field)
+                select(t.config_value.c.name, t.config_value.c.field).where(t.config_value.c.application == application).order_by(t.config_value.c.field)
             ):
                 fields.setdefault(name, []).append(field)
             rows = connection.execute(select(t.config).where(t.config.c.application == application).order_by(t.config.c.name))
-            found = {
-                r.name: ConfigSummary(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ())), parse_notes(r.notes))
-                for r in rows
-            }
+            found = {r.name: ConfigSummary(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ())), parse_notes(r.notes)) for r in rows}
             if application not in connection.signer.state.holds:
                 return list(found.values())
             waiting = dict.fromkeys(row for row in list_open_rows(connection, CONFIGS) if row.key[0] == application)
@@ -122,9 +109,7 @@ class ConfigRepository(Repository):
 
     def find_time_of_version(self, application: str, name: str, version: int) -> datetime | None:
         """When this version was written. None unless it is the current one."""
-        rows = self._database.fetch_all(
-            select(t.config.c.updated_at).filter_by(application=application, name=name, version=version)
-        )
+        rows = self._database.fetch_all(select(t.config.c.updated_at).filter_by(application=application, name=name, version=version))
         return as_utc(rows[0].updated_at) if rows else None
 
     def _read(self, keys: Sequence[EntryKey]) -> Sequence[Row[Any]]:
@@ -134,16 +119,33 @@ class ConfigRepository(Repository):
         """Read the configuration that this server serves, usually with one request to the database. With `identity`, it must
         belong to that application. Raises ConfigNotFound, and the errors of `RowSigner.require`.
         """
-        signer, row = self._database.new_signer(), RowId(CONFIGS.name, (application, name))
-        found = self._read([(application, name)])
-        stored = entries_from_rows("config", found).get((application, name))
-        if (lost := find_lost(self._database, CONFIGS, {row: stored}).get(row)) is not None:
-            if lost.served is None or identity not in {None, lost.served.identity}:
-                raise lost_row_error(row)
-            return open_copied_config(signer, {row: lost.served})._replace(is_lost=True)
-        if stored is None or identity not in {None, found[0].owner}:
-            raise config_not_found_error(application, name)
-        return open_config(signer, SignedRow(with_utc_times(stored.row), stored.envelopes), found[0].owner)
+        for opened in self._open_configs(self._database.new_signer(), application, [name], identity):
+            return opened
+        raise config_not_found_error(application, name)
+
+    def get_first_configs(self, application: str, names: Sequence[str], identity: int) -> tuple[list[OpenedConfig], Sequence[str]]:
+        """Like `get_config`, for as many of these as fit into a batch. Leaves out those that do not exist. Also returns the names
+        that have not fitted.
+        """
+        signer, rows = self._database.new_signer(), [RowId(CONFIGS.name, (application, name)) for name in names]
+        signer.skip_unseen()
+        with self._database.read_only_connection() as connection:
+            count = len(take_first_entries(connection, CONFIGS, rows))
+        return list(self._open_configs(signer, application, names[:count], identity)), names[count:]
+
+    def _open_configs(self, signer: RowSigner, application: str, names: Sequence[str], identity: int | None) -> Iterator[OpenedConfig]:
+        keys = [(application, name) for name in names]
+        found = self._read(keys)
+        entries, owner = entries_from_rows("config", found), found[0].owner if found else None
+        read = {RowId(CONFIGS.name, key): entries.get(key) for key in keys}
+        all_lost = find_lost(self._database, CONFIGS, read)
+        for row, stored in read.items():
+            if (lost := all_lost.get(row)) is not None:
+                if lost.served is None or identity not in {None, lost.served.identity}:
+                    raise lost_row_error(row)
+                yield open_copied_config(signer, {row: lost.served})._replace(is_lost=True)
+            elif stored is not None and identity in {None, owner}:
+                yield open_config(signer, SignedRow(with_utc_times(stored.row), stored.envelopes), owner)
 
     def find_to_replace(self, keys: Sequence[EntryKey]) -> list[OpenedConfig | RowNotTrusted | None]:
         """Like `get_config`, but it returns a rejected configuration as such, and the error for a lost one."""
@@ -175,9 +177,7 @@ class ConfigRepository(Repository):
     def delete_config(self, application: str, name: str, author: Author = UNKNOWN_AUTHOR, version: int = 0) -> int:
         """Delete a configuration, and return its version. Raises ConfigNotFound, also if `version` is neither 0 nor that one."""
         with self._database.write_transaction() as connection:
-            deleted = delete_entries(
-                connection, "config", read_live_application(connection, application), {name: version or None}, author
-            )
+            deleted = delete_entries(connection, "config", read_live_application(connection, application), {name: version or None}, author)
             if not deleted:
                 require_nothing_lost(connection, CONFIGS, {RowId(CONFIGS.name, (application, name)): None})
         if not deleted:

@@ -8,7 +8,7 @@ import msgspec
 
 from ssod.api.handler import Request
 from ssod.api.request_body import body_too_large_error
-from ssod.api.requests import ConfigBody
+from ssod.api.requests import ConfigBatchBody, ConfigBody
 from ssod.api.response import PROVISIONAL_HEADER, Response
 from ssod.api.route_spec import (
     APPLICATION_ERRORS,
@@ -84,6 +84,17 @@ class ConfigRoutes(ServiceBase, RouteGroup):
             return self._long_poll_config(request)
         return self._config_response(config)
 
+    @route(
+        "POST",
+        "/v1/applications/{application}/config-batch",
+        "Read up to 1,000 configurations, without masked values",
+        "read configuration",
+        problems=(*APPLICATION_ERRORS, InvalidValue, *DECRYPT_ERRORS),
+    )
+    async def get_config_batch(self, request: Request, body: ConfigBatchBody) -> schemas.ConfigBatch:
+        configs, remaining = await self._configs.get_first(request.call, request.path[0], body.names)
+        return schemas.ConfigBatch(configs=list(map(_config_answer, configs)), remaining=list(remaining))
+
     async def _long_poll_config(self, request: Request) -> Response:
         """If the caller already has the newest version, wait for a new one, for as long as the caller asked."""
         application, name = request.path
@@ -127,9 +138,7 @@ class ConfigRoutes(ServiceBase, RouteGroup):
             dates=parse_field_dates(body.expires),
         )
         dry_run, former = request.query_flag("dry_run"), list[str]()
-        version, changes, _unused, others, *_rest = await self._writer.put(
-            request.call, application, name, values or {}, options, dry_run=dry_run
-        )
+        version, changes, _unused, others, *_rest = await self._writer.put(request.call, application, name, values or {}, options, dry_run=dry_run)
         if dry_run and values and (fields := [*changes.added, *changes.changed]):
             planned = PlannedWrite(application, "config", name, values, partial(config_place, application, name), fields)
             former = await self._find_former(request.call, planned)
@@ -168,26 +177,26 @@ def _config_summary_answer(entry: ConfigSummary) -> schemas.ConfigLine:
     )
 
 
-def encode_config_answer(config: DecryptedConfig) -> bytes:
-    return msgspec.json.encode(
-        schemas.Config(
-            application=config.record.application,
-            name=config.record.name,
-            version=config.record.version,
-            updated_at=format_timestamp(config.record.updated_at),
-            key_id=config.key_id,
-            properties=config.properties,
-            masked=config.masked,
-            cached_at=format_timestamp(config.cached_at),
-            expires=_expiry_times(config.record.notes, [*config.properties, *config.masked]),
-            rank=None if config.rank is None else list(config.rank),
-        )
+def _config_answer(config: DecryptedConfig) -> schemas.Config:
+    return schemas.Config(
+        application=config.record.application,
+        name=config.record.name,
+        version=config.record.version,
+        updated_at=format_timestamp(config.record.updated_at),
+        key_id=config.key_id,
+        properties=config.properties,
+        masked=config.masked,
+        cached_at=format_timestamp(config.cached_at),
+        expires=_expiry_times(config.record.notes, [*config.properties, *config.masked]),
+        rank=None if config.rank is None else list(config.rank),
     )
 
 
-def ciphertexts_from_body(
-    request: Request, ciphertexts: dict[str, str] | None, name: str, values: dict[str, str] | None
-) -> Ciphertexts | None:
+def encode_config_answer(config: DecryptedConfig) -> bytes:
+    return msgspec.json.encode(_config_answer(config))
+
+
+def ciphertexts_from_body(request: Request, ciphertexts: dict[str, str] | None, name: str, values: dict[str, str] | None) -> Ciphertexts | None:
     """The ciphertexts of a body, or None if it has plain values. Refuses a body that has both. `name` is what the error message
     calls the plain values.
 

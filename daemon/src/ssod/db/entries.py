@@ -6,11 +6,12 @@ from functools import cache
 from typing import Any, NamedTuple, TypeVar
 
 from msgspec.structs import replace
-from sqlalchemy import Column, Connection, Table, TextualSelect, column, text
+from sqlalchemy import Column, Connection, Table, TextualSelect, column, func, select, text
 
 from ssod.core.crypto.old_version import VersionContent
 from ssod.core.history import EntryKind
-from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs
+from ssod.core.rights import RowId
+from ssod.db.bulk import WANTED_PAIRS_SQL, encode_pairs, where_any_pair
 from ssod.db.clock import as_utc, to_microseconds
 from ssod.db.config_notes import parse_notes
 from ssod.db.history import EntryKey
@@ -101,9 +102,7 @@ def read_entries(connection: Connection, kind: EntryKind, application: str, name
     return {key[1]: each for key, each in entries_from_rows(kind, rows).items() if key in keys}
 
 
-def open_entry(
-    signer: RowSigner, kind: EntryKind, application: Application, entry: StoredEntry, known: Plaintexts | None = None
-) -> OpenedEntry:
+def open_entry(signer: RowSigner, kind: EntryKind, application: Application, entry: StoredEntry, known: Plaintexts | None = None) -> OpenedEntry:
     """Check and decrypt an entry. A rejected one has no content, so that no rollback can sign what somebody has forged."""
     table, row = ENTRY_TABLES[kind], entry.row
     plaintexts = signer.decrypt_values(table, row, entry.envelopes, known or {})
@@ -144,3 +143,13 @@ def take_batch(sizes: Mapping[_Name, int]) -> list[_Name]:
     """The first names, until their sizes add up to more than MAX_BATCH_BYTES."""
     sizes_before = itertools.accumulate(sizes.values(), initial=0)
     return [name for name, before in zip(sizes, sizes_before, strict=False) if before <= MAX_BATCH_BYTES]
+
+
+def take_first_entries(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> list[RowId]:
+    """Like `take_batch`, with the sizes of the stored values."""
+    assert table.values is not None  # noqa: S101  for the type checker
+    first, second, _unused = table.values.table.primary_key.columns
+    query = select(first, second, func.sum(func.length(table.values.table.c.envelope))).group_by(first, second)
+    found = connection.execute(where_any_pair(connection, query, first, second, [row.key for row in rows]))
+    sizes = {(application, name): size for application, name, size in found}
+    return take_batch({row: sizes.get((row.key[0], row.key[1]), 0) for row in rows})

@@ -3,20 +3,19 @@ and never locks the environment.
 """
 
 import hashlib
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 
 import msgspec
-from sqlalchemy import Connection, func, select, text, tuple_
+from sqlalchemy import select, text, tuple_
 
 from ssod.core.copy_notes import Note, advance, list_to_hand_in, without_rows
 from ssod.core.lost_rows import Found, Loss
 from ssod.core.rights import RowId
 from ssod.core.row_states import Counts, RowState, SignedRow, lacks_changes
 from ssod.db import schema as t
-from ssod.db.bulk import where_any_pair
 from ssod.db.change_records import RecordPlace, number_hand_in, read_counts, state_from_columns
 from ssod.db.database import FORCE_INDEX_SCAN_SQL, Repository
-from ssod.db.entries import entries_per_transaction, take_batch
+from ssod.db.entries import entries_per_transaction, take_first_entries
 from ssod.db.lost_changes import read_found_and_rows, write_losses
 from ssod.db.pagination import index_scan_read
 from ssod.db.row_changes import RowChanges
@@ -33,9 +32,7 @@ MAX_UNMEASURED_ENTRIES = 4
 _FINGERPRINT_COLUMNS = ("signature", "version", "notes", "disabled_at")
 _RECORD_COLUMNS = ", ".join(t.latest_change.c.keys())
 _ORDER = "ORDER BY commit_number, kind, key1, key2 LIMIT :limit"
-_AFTER = (
-    f"writer = :writer AND (commit_number, kind, key1, key2) > (:commit, :kind, :key1, :key2) AND commit_number <= :until {_ORDER}"
-)
+_AFTER = f"writer = :writer AND (commit_number, kind, key1, key2) > (:commit, :kind, :key1, :key2) AND commit_number <= :until {_ORDER}"
 _RECORDS_SQL = text(
     f"SELECT * FROM (SELECT {_RECORD_COLUMNS}, 'open' AS status FROM latest_change WHERE {_AFTER}) AS latest"  # noqa: S608  constants
     f" UNION ALL SELECT * FROM (SELECT {_RECORD_COLUMNS}, status FROM lost_change WHERE {_AFTER}) AS lost {_ORDER}"
@@ -67,11 +64,7 @@ class CopySource(Repository):
         """The next changes of the writer of this place. The state is None for a decided loss, which says nothing new of its row."""
         with self._database.read_only_connection() as connection:
             found = connection.execute(_RECORDS_SQL, after._asdict() | {"until": until, "limit": limit}).all()
-        return [
-            (RecordPlace.of(each), state_from_columns(each) if each.status == "open" else None)
-            for each in found
-            if each.kind in tables.SIGNED_TABLES
-        ]
+        return [(RecordPlace.of(each), state_from_columns(each) if each.status == "open" else None) for each in found if each.kind in tables.SIGNED_TABLES]
 
     def list_keys(self, table: SignedTable, prefix: str, after: RowId | None, limit: int) -> list[RowId]:
         """In the database's order. With `prefix`, only the keys whose first part is that."""
@@ -97,7 +90,7 @@ class CopySource(Repository):
         """
         with self._database.repeatable_read(FORCE_INDEX_SCAN_SQL) as connection:
             if table.values is not None and len(notes) > MAX_UNMEASURED_ENTRIES:
-                notes = {row: notes[row] for row in take_batch(_read_sizes(connection, table, list(notes)))}
+                notes = {row: notes[row] for row in take_first_entries(connection, table, list(notes))}
             read = read_found_and_rows(connection, table, notes)
             if not any(_find_missing(connection, table, notes, read)):
                 return _advance(connection, table, notes, read)
@@ -144,9 +137,7 @@ def _find_missing(
     """The lost changes, and the lost deletions of rows that the database does not have. Nobody needs to decide about the latter."""
     if table not in tables.RECORDED_TABLES:
         return {}, {}
-    differing = {
-        row: each for row, each in notes.items() if each.losses or (each.state and not _is_stored(each.state, read[row][0]))
-    }
+    differing = {row: each for row, each in notes.items() if each.losses or (each.state and not _is_stored(each.state, read[row][0]))}
     counts = read_counts(connection, {each.state.number.writer for each in differing.values() if each.state} - {""})
     losses, deletions = {}, dict[RowId, RowState]()
     for row, note in differing.items():
@@ -159,12 +150,7 @@ def _find_missing(
 
 
 def _is_stored(state: RowState, found: Found) -> bool:
-    return (
-        found.flaw is None
-        and found.stored is not None
-        and found.stored.order == state.order
-        and found.stored.value_count == state.value_count
-    )
+    return found.flaw is None and found.stored is not None and found.stored.order == state.order and found.stored.value_count == state.value_count
 
 
 def _advance(connection: SigningConnection, table: SignedTable, notes: Mapping[RowId, Note], read: _Read) -> dict[RowId, Note]:
@@ -177,12 +163,3 @@ def _advance(connection: SigningConnection, table: SignedTable, notes: Mapping[R
         note = advance(row, notes[row], found, stored and fingerprint(table, stored.columns), decisions)
         result[row] = note if note.is_followed and row.key[0] not in uncached else without_rows(note)
     return result
-
-
-def _read_sizes(connection: Connection, table: SignedTable, rows: Sequence[RowId]) -> dict[RowId, int]:
-    assert table.values is not None  # noqa: S101  for the type checker
-    first, second, _unused = table.values.table.primary_key.columns
-    query = select(first, second, func.sum(func.length(table.values.table.c.envelope))).group_by(first, second)
-    found = connection.execute(where_any_pair(connection, query, first, second, [row.key for row in rows]))
-    sizes = {(application, name): size for application, name, size in found}
-    return {row: sizes.get((row.key[0], row.key[1]), 0) for row in rows}

@@ -114,6 +114,13 @@ class Config(ApiAnswer, frozen=True, kw_only=True):
     rank: Annotated[list[int], msgspec.Meta(min_length=2, max_length=2)] | None = None
 
 
+class ConfigBatch(ApiAnswer, frozen=True, kw_only=True):
+    """Configurations that do not exist are left out. If the values are large, ask again for the names in `remaining`."""
+
+    configs: list[Config]
+    remaining: list[str]
+
+
 class Changes(ApiAnswer, frozen=True, kw_only=True):
     added: list[str]
     changed: list[str]

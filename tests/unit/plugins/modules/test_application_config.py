@@ -10,7 +10,7 @@ import typing as t
 
 import pytest
 from ansible_collections.holdfast.sso.plugins.module_utils._store.overwrites import describe_overwrites, describe_returning_values
-from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem
+from ansible_collections.holdfast.sso.tests.unit.support.fake_ssod import FakeSsod, Problem, Undescribed
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Rig
 
 CANARY = "canary-password-c04e"
@@ -173,6 +173,19 @@ def test_info_omits_masked_values(rig: Rig, ssod: FakeSsod) -> None:
         assert info["masked"] == ["password"]
         assert info["state"] == "present"
     assert CANARY not in rig.output
+
+
+@pytest.mark.usefixtures("payroll")
+@pytest.mark.parametrize(("has_batches", "requests"), [(True, 4), (False, 7)], ids=["this release", "0.5.0"])
+def test_info_reads_all_configurations_in_batches_if_the_server_can(rig: Rig, ssod: FakeSsod, has_batches: bool, requests: int) -> None:
+    names = [f"c{number}" for number in range(5)]
+    for name in names:
+        ssod.put_config("payroll", name, body={"properties": {"host": name}}, dry_run=False)
+    if not has_batches:
+        ssod.overrides["POST /v1/applications/payroll/config-batch"] = Undescribed(Problem(404, "no-such-path"), "release 0.5.0")
+    configs = rig.run("application_config_info", application="payroll")["configs"]
+    assert [each["properties"]["host"] for each in configs] == names
+    assert len(ssod.calls) == requests
 
 
 @pytest.mark.usefixtures("gateway")
