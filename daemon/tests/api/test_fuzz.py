@@ -250,7 +250,7 @@ def send_and_check(connection: HTTPConnection, method: str, path: str, body: byt
     try:
         connection.request(method, path, body, headers)
         response = connection.getresponse()
-    except RemoteDisconnected, ConnectionError:
+    except (RemoteDisconnected, ConnectionError):
         connection.close()
         connection.request(method, path, body, headers)
         response = connection.getresponse()
@@ -305,7 +305,9 @@ def test_altered_body_never_causes_an_internal_error(connections: list[HTTPConne
 
 @settings(max_examples=70)
 @given(st.sampled_from(ROUTES), st.binary(max_size=60) | anything.map(lambda value: json.dumps(value).encode()), st.booleans())
-def test_random_body_never_causes_an_internal_error(connections: list[HTTPConnection], route: tuple[str, str, Any], body: bytes, typed: bool) -> None:
+def test_random_body_never_causes_an_internal_error(
+    connections: list[HTTPConnection], route: tuple[str, str, Any], body: bytes, typed: bool
+) -> None:
     """Random bytes and random JSON are sent to every route, with and without a content type."""
     method, path, _ = route
     if path in {"/v1/master/deactivate", "/v1/secret/backup"} and body.startswith(b"{"):
@@ -321,7 +323,9 @@ def test_random_body_never_causes_an_internal_error(connections: list[HTTPConnec
     st.lists(segments | st.sampled_from(["config", "data", "metadata", "encrypt"]), max_size=4),
     st.sampled_from(["", "?", "?reveal=true", "?dry_run=1", "?wait=-1", "?a=b&a=c", "?%ff=1", "?=", "?reveal=%00"]),
 )
-def test_random_path_never_causes_an_internal_error(connections: list[HTTPConnection], method: str, first: str, rest: list[str], query: str) -> None:
+def test_random_path_never_causes_an_internal_error(
+    connections: list[HTTPConnection], method: str, first: str, rest: list[str], query: str
+) -> None:
     """The test uses escape sequences, empty and very long names, and invalid queries."""
     if (method, first, *rest[:1]) == ("DELETE", "applications", "app"):
         return

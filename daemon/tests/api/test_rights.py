@@ -322,7 +322,9 @@ def is_forbidden(server: Server, method: str, path: str, body: Any, uid: int, fi
         connection.close()
 
 
-each_operation = pytest.mark.parametrize("operation", OPERATIONS, ids=[f"{act}-{method} {path}" for act, method, path, _ in OPERATIONS])
+each_operation = pytest.mark.parametrize(
+    "operation", OPERATIONS, ids=[f"{act}-{method} {path}" for act, method, path, _ in OPERATIONS]
+)
 
 
 @pytest.mark.parametrize("role", Role)
@@ -339,7 +341,9 @@ def test_operation_is_allowed_only_for_the_roles_in_the_table_of_rights(
 
 
 @pytest.mark.parametrize("right", ROLES_BY_RIGHT)
-def test_first_operation_of_each_right_is_allowed_only_for_its_roles(m1_on_sqlite: Server, issued: dict[str, Files], right: str) -> None:
+def test_first_operation_of_each_right_is_allowed_only_for_its_roles(
+    m1_on_sqlite: Server, issued: dict[str, Files], right: str
+) -> None:
     """This is the part of the table that the quick tests run."""
     _, method, path, body = next(each for each in OPERATIONS if each[0] == right)
     allowed = {role for role in Role if not is_forbidden(m1_on_sqlite, method, path, body, os.getuid(), issued[USERS[role]])}

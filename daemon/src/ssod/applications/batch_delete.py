@@ -76,7 +76,9 @@ def delete_data_batch(
     return DeletionCursor(after.table, names[-1])
 
 
-def delete_data_at_once(connection: SigningConnection, application: Application, deleting: Collection[str], author: Author, batch_size: int) -> None:
+def delete_data_at_once(
+    connection: SigningConnection, application: Application, deleting: Collection[str], author: Author, batch_size: int
+) -> None:
     """Use this if the data does not exceed one batch."""
     for table in range(len(_KINDS)):
         delete_data_batch(connection, application, deleting, author, DeletionCursor(table, ""), batch_size)

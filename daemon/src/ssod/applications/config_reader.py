@@ -280,7 +280,9 @@ class ConfigReader(ServiceBase):
         permit = self._authorize_read(call, application, reveal=reveal)
         return self._audit_and_decrypt(permit, application, await self._read_through_cache(application, name), reveal=reveal)
 
-    async def get_first(self, call: Call, application_name: str, names: Sequence[str]) -> tuple[list[DecryptedConfig], Sequence[str]]:
+    async def get_first(
+        self, call: Call, application_name: str, names: Sequence[str]
+    ) -> tuple[list[DecryptedConfig], Sequence[str]]:
         """Like `get` without `reveal`, for the result of `ConfigRepository.get_first_configs`. This bypasses the cache and the
         local copy, so that it does not displace what programs use.
         """
@@ -302,7 +304,10 @@ class ConfigReader(ServiceBase):
         key_ids = format_envelope_key_ids(record.envelopes)
         permit.audit(_READ_ACTION_BY_REVEAL[reveal], f"{application.name}/{record.name}", key_ids)
         properties = {
-            field: (read.plaintexts.get((field, envelope)) or keyring.decrypt(config_place(application.name, record.name, field), envelope)).decode()
+            field: (
+                read.plaintexts.get((field, envelope))
+                or keyring.decrypt(config_place(application.name, record.name, field), envelope)
+            ).decode()
             for field, envelope in sorted(record.envelopes.items())
             if reveal or field not in masked
         }

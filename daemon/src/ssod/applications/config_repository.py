@@ -84,7 +84,9 @@ def _summarize_lost(row: RowId, lost: LostRow) -> ConfigSummary:
     """A refused configuration is listed too, because nobody may take it for absent."""
     state = lost.served or lost.newest
     notes = parse_notes(state.row.columns["notes"] if state.row is not None else None)
-    return ConfigSummary(row.key[1], state.version, from_microseconds(state.updated_at or state.stamp), tuple(sorted(state.fields)), notes)
+    return ConfigSummary(
+        row.key[1], state.version, from_microseconds(state.updated_at or state.stamp), tuple(sorted(state.fields)), notes
+    )
 
 
 class ConfigRepository(Repository):
@@ -96,11 +98,16 @@ class ConfigRepository(Repository):
         with self._database.read_only_connection() as connection:
             fields: dict[str, list[str]] = {}
             for name, field in connection.execute(
-                select(t.config_value.c.name, t.config_value.c.field).where(t.config_value.c.application == application).order_by(t.config_value.c.field)
+                select(t.config_value.c.name, t.config_value.c.field)
+                .where(t.config_value.c.application == application)
+                .order_by(t.config_value.c.field)
             ):
                 fields.setdefault(name, []).append(field)
             rows = connection.execute(select(t.config).where(t.config.c.application == application).order_by(t.config.c.name))
-            found = {r.name: ConfigSummary(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ())), parse_notes(r.notes)) for r in rows}
+            found = {
+                r.name: ConfigSummary(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ())), parse_notes(r.notes))
+                for r in rows
+            }
             if application not in connection.signer.state.holds:
                 return list(found.values())
             waiting = dict.fromkeys(row for row in list_open_rows(connection, CONFIGS) if row.key[0] == application)
@@ -109,7 +116,9 @@ class ConfigRepository(Repository):
 
     def find_time_of_version(self, application: str, name: str, version: int) -> datetime | None:
         """When this version was written. None unless it is the current one."""
-        rows = self._database.fetch_all(select(t.config.c.updated_at).filter_by(application=application, name=name, version=version))
+        rows = self._database.fetch_all(
+            select(t.config.c.updated_at).filter_by(application=application, name=name, version=version)
+        )
         return as_utc(rows[0].updated_at) if rows else None
 
     def _read(self, keys: Sequence[EntryKey]) -> Sequence[Row[Any]]:
@@ -133,7 +142,9 @@ class ConfigRepository(Repository):
             count = len(take_first_entries(connection, CONFIGS, rows))
         return list(self._open_configs(signer, application, names[:count], identity)), names[count:]
 
-    def _open_configs(self, signer: RowSigner, application: str, names: Sequence[str], identity: int | None) -> Iterator[OpenedConfig]:
+    def _open_configs(
+        self, signer: RowSigner, application: str, names: Sequence[str], identity: int | None
+    ) -> Iterator[OpenedConfig]:
         keys = [(application, name) for name in names]
         found = self._read(keys)
         entries, owner = entries_from_rows("config", found), found[0].owner if found else None
@@ -177,7 +188,9 @@ class ConfigRepository(Repository):
     def delete_config(self, application: str, name: str, author: Author = UNKNOWN_AUTHOR, version: int = 0) -> int:
         """Delete a configuration, and return its version. Raises ConfigNotFound, also if `version` is neither 0 nor that one."""
         with self._database.write_transaction() as connection:
-            deleted = delete_entries(connection, "config", read_live_application(connection, application), {name: version or None}, author)
+            deleted = delete_entries(
+                connection, "config", read_live_application(connection, application), {name: version or None}, author
+            )
             if not deleted:
                 require_nothing_lost(connection, CONFIGS, {RowId(CONFIGS.name, (application, name)): None})
         if not deleted:

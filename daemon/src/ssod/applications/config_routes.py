@@ -138,7 +138,9 @@ class ConfigRoutes(ServiceBase, RouteGroup):
             dates=parse_field_dates(body.expires),
         )
         dry_run, former = request.query_flag("dry_run"), list[str]()
-        version, changes, _unused, others, *_rest = await self._writer.put(request.call, application, name, values or {}, options, dry_run=dry_run)
+        version, changes, _unused, others, *_rest = await self._writer.put(
+            request.call, application, name, values or {}, options, dry_run=dry_run
+        )
         if dry_run and values and (fields := [*changes.added, *changes.changed]):
             planned = PlannedWrite(application, "config", name, values, partial(config_place, application, name), fields)
             former = await self._find_former(request.call, planned)
@@ -196,7 +198,9 @@ def encode_config_answer(config: DecryptedConfig) -> bytes:
     return msgspec.json.encode(_config_answer(config))
 
 
-def ciphertexts_from_body(request: Request, ciphertexts: dict[str, str] | None, name: str, values: dict[str, str] | None) -> Ciphertexts | None:
+def ciphertexts_from_body(
+    request: Request, ciphertexts: dict[str, str] | None, name: str, values: dict[str, str] | None
+) -> Ciphertexts | None:
     """The ciphertexts of a body, or None if it has plain values. Refuses a body that has both. `name` is what the error message
     calls the plain values.
 

@@ -102,7 +102,9 @@ def read_entries(connection: Connection, kind: EntryKind, application: str, name
     return {key[1]: each for key, each in entries_from_rows(kind, rows).items() if key in keys}
 
 
-def open_entry(signer: RowSigner, kind: EntryKind, application: Application, entry: StoredEntry, known: Plaintexts | None = None) -> OpenedEntry:
+def open_entry(
+    signer: RowSigner, kind: EntryKind, application: Application, entry: StoredEntry, known: Plaintexts | None = None
+) -> OpenedEntry:
     """Check and decrypt an entry. A rejected one has no content, so that no rollback can sign what somebody has forged."""
     table, row = ENTRY_TABLES[kind], entry.row
     plaintexts = signer.decrypt_values(table, row, entry.envelopes, known or {})

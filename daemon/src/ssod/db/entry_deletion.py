@@ -57,7 +57,9 @@ def delete_fields(
         opened, counted = open_entry(signer, kind, application, stored), signer.omit_removed_fields(table, *stored)
         kept = {field: each for field, each in counted.items() if field not in fields}
         removed = sorted(stored.envelopes.keys() - kept.keys())
-        change = EntryChange(name=name, action="change", current=stored.version, content=opened.archived, fields=removed, removed=removed)
+        change = EntryChange(
+            name=name, action="change", current=stored.version, content=opened.archived, fields=removed, removed=removed
+        )
         # A rollback of the application may need the oldest version next.
         version = history.record(application, kind, change, basis.newest[application.name, name], trim=False)
         row = {column: stored.row[column] for column in table.column_names} | {"version": version}

@@ -129,7 +129,9 @@ class Draft(NamedTuple):
     written: list[WrittenEntry]
 
 
-def draft_entries(database: Database, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache) -> Draft | None:
+def draft_entries(
+    database: Database, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache
+) -> Draft | None:
     """Do the work of `write_entries` without a lock, so that no other writer waits for this host's CPU. Returns None if there is
     little to do, or if the writes are refused. Then `write_entries` decides, because its transaction may add their application.
     """
@@ -142,7 +144,7 @@ def draft_entries(database: Database, kind: EntryKind, writes: Sequence[EntryWri
         with index_scan_read(database) as connection:
             draft = _make_draft(connection, kind, writes, applications)
             signer.take_over(connection.signer)
-    except NotFound, Refused, Rejected:
+    except (NotFound, Refused, Rejected):
         return None
     if database.dialect_name == "postgresql":
         draft.rows.encode_ahead()
@@ -187,7 +189,9 @@ def _take_over_if_current(connection: SigningConnection, kind: EntryKind, draft:
     return True
 
 
-def _make_draft(connection: SigningConnection, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache) -> Draft:
+def _make_draft(
+    connection: SigningConnection, kind: EntryKind, writes: Sequence[EntryWrite], applications: ApplicationCache
+) -> Draft:
     key_id = _signing_key_id(connection)
     if len(writes) > MAX_ANNOUNCED_CHANGES:
         connection.signer.skip_unseen()
@@ -208,7 +212,9 @@ def _make_draft(connection: SigningConnection, kind: EntryKind, writes: Sequence
     return Draft(basis, key_id, connection.signer, history.rows, written)
 
 
-def _add_write(history: HistoryWriter, kind: EntryKind, application: Application, write: EntryWrite, basis: WriteBasis) -> WrittenEntry:
+def _add_write(
+    history: HistoryWriter, kind: EntryKind, application: Application, write: EntryWrite, basis: WriteBasis
+) -> WrittenEntry:
     table, signer, rows = ENTRY_TABLES[kind], history.connection.signer, history.rows
     options, context = write.options, write.context
     stored, newest = basis.entries.get((write.application, write.name)), basis.newest[write.application, write.name]
@@ -231,7 +237,10 @@ def _add_write(history: HistoryWriter, kind: EntryKind, application: Application
     changes, attributes = Changes(sorted(write.envelopes), [], []), []
     if stored is not None and not old.is_rejected:
         # A value that cannot be decrypted is compared as a ciphertext.
-        before, after = ({name: plaintexts.get((name, each), each) for name, each in envelopes.items()} for envelopes in (present, {**kept, **write.envelopes}))
+        before, after = (
+            {name: plaintexts.get((name, each), each) for name, each in envelopes.items()}
+            for envelopes in (present, {**kept, **write.envelopes})
+        )
         changes = diff_fields(before, after)
         attributes = [name for name in table.signed_columns if stored.row[name] != write.attributes.get(name)]
     notes = NO_NOTES
@@ -283,7 +292,9 @@ def _plan_notes(
     """The notes of a configuration's new version, and the names of what changes besides its values."""
     options, before = write.options, read_current_notes(connection, stored.row) if stored else NO_NOTES
     base, new_values = (before, changes.names) if options.notes is None else (options.notes, [])
-    notes = plan_notes(base, options.dates, values.keys(), new_values, find_certificates(values), int(write.context.now.timestamp()))
+    notes = plan_notes(
+        base, options.dates, values.keys(), new_values, find_certificates(values), int(write.context.now.timestamp())
+    )
     if activated := options.activated or before.activated:
         notes = replace_struct(notes, activated=activated)
     changes_target = notes.activated != before.activated
@@ -300,7 +311,9 @@ def _require_fit(kind: EntryKind, writes: Sequence[EntryWrite], applications: Ma
         elif problem := mapping_problem(application.type, {one.name for one in application.fields}, each.name, each.envelopes):
             problems.append((application.name, f"{each.name}: {problem}"))
     if problems:
-        raise InvalidValue("application {} cannot keep this: {}".format(*problems[0]), conditions=[text for _unused, text in problems])
+        raise InvalidValue(
+            "application {} cannot keep this: {}".format(*problems[0]), conditions=[text for _unused, text in problems]
+        )
 
 
 def _require_expected_versions(
@@ -344,7 +357,9 @@ def _newest_own_version(connection: SigningConnection, application: Application,
     return connection.scalar(entry.where(is_in_periods(periods))) or 0
 
 
-def refuse_to_generate_if_deleted(connection: SigningConnection, application: Application, name: str, newest: NewestVersions) -> None:
+def refuse_to_generate_if_deleted(
+    connection: SigningConnection, application: Application, name: str, newest: NewestVersions
+) -> None:
     """For a configuration that does not exist. If `undelete` can bring it back, a target probably still expects its password."""
     if newest.kept and newest.kept == newest.recorded == _newest_own_version(connection, application, name):
         entry = f"{application.name} {name}"

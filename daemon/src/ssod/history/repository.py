@@ -99,7 +99,9 @@ def read_old_definition(connection: SigningConnection, name: str, version: int) 
 
 def read_current_version(connection: Connection, entry: Entry) -> int | None:
     table = ENTRY_TABLES[entry.kind].table
-    version: int | None = connection.scalar(select(table.c.version).where(table.c.application == entry.application, name_column(table) == entry.name))
+    version: int | None = connection.scalar(
+        select(table.c.version).where(table.c.application == entry.application, name_column(table) == entry.name)
+    )
     return version
 
 
@@ -124,7 +126,9 @@ class HistoryRepository(Repository):
             key_ids = connection.signer.state.signing_key_ids()
             stored = connection.execute(select(_OLD.version, _OLD.key_id).where(is_wanted(t.old_version)))
             is_readable = {version: key_id in key_ids for version, key_id in stored}
-            oldest = max(min(oldest_kept_version(application.history, newest), newest, *is_readable), newest - MAX_HISTORY_VERSIONS, 1)
+            oldest = max(
+                min(oldest_kept_version(application.history, newest), newest, *is_readable), newest - MAX_HISTORY_VERSIONS, 1
+            )
             rows = connection.execute(select(t.history).where(is_wanted(t.history), _H.version >= oldest))
             records = sorted(map(record_from_row, rows), key=lambda each: each.at)
         if only is not None:
@@ -238,7 +242,9 @@ def _withdraw_entry_if_empty(connection: SigningConnection, application: Applica
             connection.signer.destroy_entry(DestroyedVersion(*entry.key, application.created_at), deletion.stamp)
 
 
-def destroy_versions(connection: SigningConnection, application: Application, entry: Entry, versions: Collection[int], author: Author) -> list[int]:
+def destroy_versions(
+    connection: SigningConnection, application: Application, entry: Entry, versions: Collection[int], author: Author
+) -> list[int]:
     """Returns those that were stored. If one is the current version, this deletes the entry."""
     deleted = []
     if (current := read_current_version(connection, entry)) in versions:
@@ -249,7 +255,9 @@ def destroy_versions(connection: SigningConnection, application: Application, en
     return destroyed
 
 
-def _record_for_old_versions(connection: SigningConnection, entry: Entry, action: Action, versions: Collection[int], author: Author) -> None:
+def _record_for_old_versions(
+    connection: SigningConnection, entry: Entry, action: Action, versions: Collection[int], author: Author
+) -> None:
     history = HistoryWriter(connection, author)
     for each in versions:
         history.add_record(entry.application, entry.kind, EntryChange(name=entry.name, action=action), each)
@@ -262,7 +270,9 @@ def read_old_versions(connection: SigningConnection, entry: Entry) -> Iterator[t
         yield number, read_old_version(connection, entry, number)
 
 
-def read_all_versions(connection: SigningConnection, application: Application, entry: Entry) -> Iterator[tuple[int, VersionContent | None]]:
+def read_all_versions(
+    connection: SigningConnection, application: Application, entry: Entry
+) -> Iterator[tuple[int, VersionContent | None]]:
     yield from read_old_versions(connection, entry)
     for stored in read_entries(connection, entry.kind, entry.application, [entry.name]).values():
         yield stored.version, open_entry(connection.signer, entry.kind, application, stored).archived
@@ -271,7 +281,9 @@ def read_all_versions(connection: SigningConnection, application: Application, e
 def _read_digests(connection: SigningConnection, application: Application, entry: Entry, *, with_namesakes: bool) -> VersionDigests:
     public = {field.name for field in application.fields if not field.masked}
     by_version = {
-        number: frozenset(hashlib.sha256(value.encode()).digest() for field, value in content.values.items() if value and field not in public)
+        number: frozenset(
+            hashlib.sha256(value.encode()).digest() for field, value in content.values.items() if value and field not in public
+        )
         for number, content in read_all_versions(connection, application, entry)
         if content is not None and (with_namesakes or content.created_at == application.created_at)
     }

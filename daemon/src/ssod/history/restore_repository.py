@@ -90,7 +90,9 @@ def _is_before_gap(connection: Connection, application: str, time: int) -> bool:
     return (gap := _read_next_gap(connection, application, time)) is not None and time <= gap[0]
 
 
-def _read_changes_since(connection: Connection, application: str, kind: EntryKind, time: int, names: ColumnElement[bool], limit: int) -> list[ChangesSince]:
+def _read_changes_since(
+    connection: Connection, application: str, kind: EntryKind, time: int, names: ColumnElement[bool], limit: int
+) -> list[ChangesSince]:
     earlier = t.history.alias()
 
     def last_before(column: str) -> Any:
@@ -165,7 +167,9 @@ class RestoreRepository(Repository):
 
     def has_changes_after(self, application: str, time: int) -> bool:
         """Changes of grants do not count."""
-        changes = select(_H.at).where(_H.application == application, _H.at > time, (_H.kind != "application") | (_H.name == application))
+        changes = select(_H.at).where(
+            _H.application == application, _H.at > time, (_H.kind != "application") | (_H.name == application)
+        )
         return bool(self._database.fetch_all(changes.limit(1)))
 
     def list_unrecorded_changes(self, application: str, kind: EntryKind, time: int, limit: int) -> list[str]:
@@ -175,7 +179,9 @@ class RestoreRepository(Repository):
         is_known = (_H.at > time) | ((_H.version == table.c.version) & (_H.action != "delete"))
         recorded = select(_H.name).filter_by(application=application, kind=kind).where(_H.name == name, is_known)
         # `offset(0)` makes PostgreSQL search for each entry separately.
-        changed = (table.c.application == application) & (table.c.updated_at > from_microseconds(time)) & ~exists(recorded.offset(0))
+        changed = (
+            (table.c.application == application) & (table.c.updated_at > from_microseconds(time)) & ~exists(recorded.offset(0))
+        )
         with index_scan_read(self._database) as connection:
             return list(connection.scalars(select(name).where(changed).order_by(name).limit(limit)))
 
@@ -204,7 +210,9 @@ class RestoreRepository(Repository):
             steps = _plan_steps(connection, application, kind, targets, destination, is_empty=is_foreign)
             if kind != "mapping" or is_foreign:
                 return RestorePlan(steps, [])
-            accounts = {account for step in steps if (account := account_of(step)) and requires_unique_external_ids(application.type)}
+            accounts = {
+                account for step in steps if (account := account_of(step)) and requires_unique_external_ids(application.type)
+            }
             owners = read_account_owners(connection, application.name, accounts) if accounts else {}
             spellings = {other for step in steps if (other := other_spelling_of(step))}
             spellings = set(read_entries(connection, kind, application.name, spellings)) if spellings else set()
@@ -220,7 +228,9 @@ class RestoreRepository(Repository):
         steps = skip_taken_accounts(steps, {account: owner for account, owner in owners.items() if owner not in moving})
         return RestorePlan(steps, [owner for step in steps if (owner := owners.get(account_of(step) or "")) and owner in moving])
 
-    def apply(self, planned_for: Application, kind: EntryKind, plan: RestorePlan, keyring: Keyring, now: datetime, author: Author) -> dict[str, int]:
+    def apply(
+        self, planned_for: Application, kind: EntryKind, plan: RestorePlan, keyring: Keyring, now: datetime, author: Author
+    ) -> dict[str, int]:
         """Carry out the whole plan, or nothing. Returns the versions by name. Raises StaleMasterSecret, and VersionConflict if the
         application or an entry has changed since the plan.
         """
@@ -274,7 +284,9 @@ def _plan_steps(
         envelopes |= dict(connection.execute(where_any_of(connection, query, _OLD.name, same_version)).all())
     live = {} if is_empty else read_entries(connection, kind, application.name, names)
     if not is_empty:
-        require_nothing_lost(connection, ENTRY_TABLES[kind], {RowId(kind, (application.name, name)): live.get(name) for name in names})
+        require_nothing_lost(
+            connection, ENTRY_TABLES[kind], {RowId(kind, (application.name, name)): live.get(name) for name in names}
+        )
     newest = read_newest_versions(connection, kind, [(application.name, name) for name in names])
     activated = _read_last_activations(connection, application.name, names) if kind == "config" else {}
     records = _read_records(connection, application.name, kind, names if destination.removed_at else ())

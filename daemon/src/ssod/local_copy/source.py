@@ -32,7 +32,9 @@ MAX_UNMEASURED_ENTRIES = 4
 _FINGERPRINT_COLUMNS = ("signature", "version", "notes", "disabled_at")
 _RECORD_COLUMNS = ", ".join(t.latest_change.c.keys())
 _ORDER = "ORDER BY commit_number, kind, key1, key2 LIMIT :limit"
-_AFTER = f"writer = :writer AND (commit_number, kind, key1, key2) > (:commit, :kind, :key1, :key2) AND commit_number <= :until {_ORDER}"
+_AFTER = (
+    f"writer = :writer AND (commit_number, kind, key1, key2) > (:commit, :kind, :key1, :key2) AND commit_number <= :until {_ORDER}"
+)
 _RECORDS_SQL = text(
     f"SELECT * FROM (SELECT {_RECORD_COLUMNS}, 'open' AS status FROM latest_change WHERE {_AFTER}) AS latest"  # noqa: S608  constants
     f" UNION ALL SELECT * FROM (SELECT {_RECORD_COLUMNS}, status FROM lost_change WHERE {_AFTER}) AS lost {_ORDER}"
@@ -64,7 +66,11 @@ class CopySource(Repository):
         """The next changes of the writer of this place. The state is None for a decided loss, which says nothing new of its row."""
         with self._database.read_only_connection() as connection:
             found = connection.execute(_RECORDS_SQL, after._asdict() | {"until": until, "limit": limit}).all()
-        return [(RecordPlace.of(each), state_from_columns(each) if each.status == "open" else None) for each in found if each.kind in tables.SIGNED_TABLES]
+        return [
+            (RecordPlace.of(each), state_from_columns(each) if each.status == "open" else None)
+            for each in found
+            if each.kind in tables.SIGNED_TABLES
+        ]
 
     def list_keys(self, table: SignedTable, prefix: str, after: RowId | None, limit: int) -> list[RowId]:
         """In the database's order. With `prefix`, only the keys whose first part is that."""
@@ -137,7 +143,9 @@ def _find_missing(
     """The lost changes, and the lost deletions of rows that the database does not have. Nobody needs to decide about the latter."""
     if table not in tables.RECORDED_TABLES:
         return {}, {}
-    differing = {row: each for row, each in notes.items() if each.losses or (each.state and not _is_stored(each.state, read[row][0]))}
+    differing = {
+        row: each for row, each in notes.items() if each.losses or (each.state and not _is_stored(each.state, read[row][0]))
+    }
     counts = read_counts(connection, {each.state.number.writer for each in differing.values() if each.state} - {""})
     losses, deletions = {}, dict[RowId, RowState]()
     for row, note in differing.items():
@@ -150,7 +158,12 @@ def _find_missing(
 
 
 def _is_stored(state: RowState, found: Found) -> bool:
-    return found.flaw is None and found.stored is not None and found.stored.order == state.order and found.stored.value_count == state.value_count
+    return (
+        found.flaw is None
+        and found.stored is not None
+        and found.stored.order == state.order
+        and found.stored.value_count == state.value_count
+    )
 
 
 def _advance(connection: SigningConnection, table: SignedTable, notes: Mapping[RowId, Note], read: _Read) -> dict[RowId, Note]:

@@ -90,7 +90,10 @@ def _read_for_change(connection: SigningConnection, application: str, principals
 
 
 def _list_read(application: str, principals: Iterable[str], found: _FoundMappings) -> ReadRows:
-    return {RowId(MAPPINGS.name, (application, each)): (found[each][0], found[each][1].envelopes) if each in found else None for each in principals}
+    return {
+        RowId(MAPPINGS.name, (application, each)): (found[each][0], found[each][1].envelopes) if each in found else None
+        for each in principals
+    }
 
 
 def _describe_lost(row: RowId, lost: LostRow, found: _FoundMappings) -> EncryptedMapping:
@@ -122,10 +125,14 @@ def open_first_copied(signer: RowSigner, states: dict[RowId, RowState]) -> Encry
 
 def _omit_removed_fields(signer: RowSigner, row: Columns, sealed: EncryptedMapping) -> EncryptedMapping:
     envelopes = signer.omit_removed_fields(MAPPINGS, row, sealed.envelopes)
-    return EncryptedMapping(sealed.mapping._replace(key_ids={field: sealed.mapping.key_ids[field] for field in envelopes}), envelopes)
+    return EncryptedMapping(
+        sealed.mapping._replace(key_ids={field: sealed.mapping.key_ids[field] for field in envelopes}), envelopes
+    )
 
 
-_MAPPINGS_WITH_VALUES_QUERY = select(t.mapping, _v.field, _v.key_id, _v.envelope).select_from(t.mapping.outerjoin(t.mapping_value, _MAPPING_VALUE_JOIN))
+_MAPPINGS_WITH_VALUES_QUERY = select(t.mapping, _v.field, _v.key_id, _v.envelope).select_from(
+    t.mapping.outerjoin(t.mapping_value, _MAPPING_VALUE_JOIN)
+)
 
 
 def _select_mappings_with_values(connection: Connection, application: str, principals: Collection[str]) -> Select[Any]:
@@ -147,7 +154,9 @@ def release_accounts(connection: Connection, keys: Collection[EntryKey]) -> None
     if keys and connection.dialect.name == "postgresql":
         connection.exec_driver_sql(_RELEASE_ACCOUNTS_SQL, ([key[0] for key in keys], [key[1] for key in keys]))
     elif keys:
-        connection.execute(update(t.mapping).where(is_any_pair(connection, _m.application, _m.principal, keys)).values(exclusive_id=None))
+        connection.execute(
+            update(t.mapping).where(is_any_pair(connection, _m.application, _m.principal, keys)).values(exclusive_id=None)
+        )
 
 
 def _reject_taken_accounts(connection: Connection, application: str, mappings: Sequence[Mapping]) -> None:
@@ -158,7 +167,9 @@ def _reject_taken_accounts(connection: Connection, application: str, mappings: S
     owners = {account: owner for account, owner in present.items() if owner not in changed_principals}
     conditions = [f"{wanted[account]}: {account} is the account of {owner}" for account, owner in sorted(owners.items())]
     conditions += [
-        f"{each.principal}: {each.external_id} is given to {wanted[each.external_id]} too" for each in mappings if wanted[each.external_id] != each.principal
+        f"{each.principal}: {each.external_id} is given to {wanted[each.external_id]} too"
+        for each in mappings
+        if wanted[each.external_id] != each.principal
     ]
     if conditions:
         raise ExternalIdTaken(
@@ -173,7 +184,9 @@ class MappingRepository(Repository):
         super().__init__(database)
         self._applications = ApplicationCache()
 
-    def list_page(self, application: str, after: str, limit: int, external_id: str | None = None, *, exclusive: bool = False) -> list[Mapping]:
+    def list_page(
+        self, application: str, after: str, limit: int, external_id: str | None = None, *, exclusive: bool = False
+    ) -> list[Mapping]:
         """Up to `limit` mappings, beginning after the principal `after`. With `external_id`, return only the mappings to this
         account.
         """
@@ -193,13 +206,17 @@ class MappingRepository(Repository):
         with self._database.read_only_connection() as connection:
             return _read_for_change(connection, application, principals)
 
-    def find_first_by_position(self, application: str, principals: Collection[str], identity: int | None = None) -> EncryptedMapping | None:
+    def find_first_by_position(
+        self, application: str, principals: Collection[str], identity: int | None = None
+    ) -> EncryptedMapping | None:
         """Sort the mappings of these principals by `position`, then by principal, and return the first one. Returns None if there
         are none. This sends a single request to the database. Raises the errors of `RowSigner.require`.
         """
         signer = self._database.new_signer()
         query = _MAPPINGS_WITH_VALUES_QUERY.where(_m.application == application, _m.principal.in_(list(principals)))
-        found = _sealed_mappings_from_rows(self._database.fetch_all(query.order_by(_m.position, _m.principal)), application, principals)
+        found = _sealed_mappings_from_rows(
+            self._database.fetch_all(query.order_by(_m.position, _m.principal)), application, principals
+        )
         require_nothing_lost(self._database, MAPPINGS, _list_read(application, principals, found))  # any of them may be the first
         return next((_open_mapping(signer, row, sealed, identity) for row, sealed in found.values()), None)
 

@@ -80,7 +80,9 @@ class _Pair(NamedTuple):
 def _read_both(connection: SigningConnection, key: ConfigKey) -> tuple[StoredEntry | None, StoredEntry | None]:
     """Raises RowNotTrusted if the database has lost a newer version of either, because the target may have that."""
     entries = read_entries(connection, "config", key.application, [key.name, key.of_pending.name])
-    require_nothing_lost(connection, CONFIGS, {RowId(CONFIGS.name, tuple(each)): entries.get(each.name) for each in (key, key.of_pending)})
+    require_nothing_lost(
+        connection, CONFIGS, {RowId(CONFIGS.name, tuple(each)): entries.get(each.name) for each in (key, key.of_pending)}
+    )
     return entries.get(key.name), entries.get(key.of_pending.name)
 
 
@@ -142,7 +144,9 @@ class PendingRepository(Repository):
     def read_written_at(self, key: ConfigKey) -> WrittenAt:
         with self._database.read_only_connection() as connection:
             staged = _read_pair(connection, key).staged
-            changes = select(func.max(t.history.c.at + 0)).filter_by(kind="config", version=staged.version, **key.of_pending._asdict())
+            changes = select(func.max(t.history.c.at + 0)).filter_by(
+                kind="config", version=staged.version, **key.of_pending._asdict()
+            )
             by_server = to_microseconds(as_utc(staged.row["updated_at"]))
             return WrittenAt(staged.version, by_server, connection.scalar(changes) or by_server)
 
@@ -160,11 +164,17 @@ class PendingRepository(Repository):
             fields = sorted(field for field, value in staging.values.items() if values.get(field) != value)
             if not fields:
                 raise InvalidValue(f"{key} has these values already", next_step="give the new ones")
-            require_config_size(str(key), *(len("".join(each.values()).encode()) for each in (values, {**values, **staging.values})))
+            require_config_size(
+                str(key), *(len("".join(each.values()).encode()) for each in (values, {**values, **staging.values}))
+            )
             require_values_for_dates(staging.dates, staging.values)
             pending = Pending(current.version, fields, int(context.now.timestamp()), staging.claim)
             options = WriteOptions(if_version=0, dates=staging.dates, notes=ConfigNotes(pending=pending))
-            version = 0 if dry_run else _write(connection, keyring, key.of_pending, {**values, **staging.values}, options, context).version
+            version = (
+                0
+                if dry_run
+                else _write(connection, keyring, key.of_pending, {**values, **staging.values}, options, context).version
+            )
             return StoredPending(key, version, pending)
 
     def claim(self, key: ConfigKey, claim: Claim, *, force: bool, dry_run: bool) -> StoredPending:
@@ -179,7 +189,9 @@ class PendingRepository(Repository):
                 announce_changes(connection, Change("config", *key.of_pending))
             return StoredPending(key, staged.version, pending)
 
-    def activate(self, key: ConfigKey, claimant: Claimant, if_version: int | None, keyring: Keyring, context: WriteContext | None) -> tuple[int, list[str]]:
+    def activate(
+        self, key: ConfigKey, claimant: Claimant, if_version: int | None, keyring: Keyring, context: WriteContext | None
+    ) -> tuple[int, list[str]]:
         """Returns the version of NAME, and the fields that it gets. Without `context`, this is a dry run. Raises PendingClaimed and
         VersionConflict.
         """
@@ -189,7 +201,11 @@ class PendingRepository(Repository):
             if current is None:
                 raise config_not_found_error(*key)
             require_same_base(*key, pending, current.version, if_version)
-            values = {field: each for field, each in _decrypt(connection, keyring, key.of_pending, staged).items() if field in pending.fields}
+            values = {
+                field: each
+                for field, each in _decrypt(connection, keyring, key.of_pending, staged).items()
+                if field in pending.fields
+            }
             if context is None:
                 return current.version, sorted(values)
             # A duration counts from the activation.

@@ -89,7 +89,9 @@ class EntryWriteBack:
     def _plan_accounts(self, application: str) -> None:
         """An account belongs to one principal. Its present owner gives it up if that has a lost change too."""
         batch = self._batch
-        wanted = {row: find_account(each.current) for row, each in self._plans.items() if row.key[0] == application and each.current}
+        wanted = {
+            row: find_account(each.current) for row, each in self._plans.items() if row.key[0] == application and each.current
+        }
         present = read_account_owners(self._connection, application, set(wanted.values()))
         others = [RowId(MAPPINGS.name, (application, each)) for each in present.values()]
         moving = {row.key[1] for row in (*list_open_rows(self._connection, MAPPINGS, others), *batch.found)}
@@ -165,7 +167,8 @@ class EntryWriteBack:
         assert keyring is not None and state.row is not None and table.values is not None  # noqa: S101  it has checked the row
         plaintexts = self._signer.decrypt_values(table, *state.row)
         envelopes = {
-            field: keyring.encrypt(table.values.place(row.key[0], row.key[1], field), value, os.urandom) for (field, _unused), value in plaintexts.items()
+            field: keyring.encrypt(table.values.place(row.key[0], row.key[1], field), value, os.urandom)
+            for (field, _unused), value in plaintexts.items()
         }
         notes, is_new = parse_notes(state.row.columns.get("notes")), state.version == 0
         return EntryWrite(
@@ -228,7 +231,9 @@ def _fit_pending_value(connection: SigningConnection, application: Application, 
         announce_changes(connection, Change("config", application.name, name + PENDING_SUFFIX))
 
 
-def destroy_again(connection: SigningConnection, application_name: str, name: str, author: Author | None) -> tuple[Entry, list[int]]:
+def destroy_again(
+    connection: SigningConnection, application_name: str, name: str, author: Author | None
+) -> tuple[Entry, list[int]]:
     """Destroy the versions that somebody had destroyed and a restore has brought back, and return their numbers.
 
     Without `author`, this only finds them. The current version stays if `keep` of release 0.5.0 has accepted it.
@@ -242,7 +247,11 @@ def destroy_again(connection: SigningConnection, application_name: str, name: st
     for number, content in read_all_versions(connection, application, entry):
         if content is None:
             continue
-        is_in_destroyed_entry = not current and decisions.has_withdrawn(DestroyedVersion(*entry.key, content.created_at), content.updated_at)
-        if is_in_destroyed_entry or decisions.has_withdrawn(entry.name_version(content), decisions.generation if number == current else 0):
+        is_in_destroyed_entry = not current and decisions.has_withdrawn(
+            DestroyedVersion(*entry.key, content.created_at), content.updated_at
+        )
+        if is_in_destroyed_entry or decisions.has_withdrawn(
+            entry.name_version(content), decisions.generation if number == current else 0
+        ):
             numbers.append(number)
     return entry, destroy_versions(connection, application, entry, numbers, author) if numbers and author else sorted(numbers)

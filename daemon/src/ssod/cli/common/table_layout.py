@@ -19,7 +19,10 @@ def render_table(table: Table, *, is_unicode: bool) -> list[str]:
     widths = [max(map(cell_len, column)) for column in zip(*rows, strict=True)]
     gap, rule, crossing = ("   ", "─", "───") if is_unicode else (" | ", "-", "-+-")
     separator = gap if table.heading else "  "
-    lines = [separator.join([cell + " " * (width - cell_len(cell)) for cell, width in zip(row, widths, strict=True)]).rstrip() for row in rows]
+    lines = [
+        separator.join([cell + " " * (width - cell_len(cell)) for cell, width in zip(row, widths, strict=True)]).rstrip()
+        for row in rows
+    ]
     if table.heading:
         lines.insert(1, crossing.join(rule * width for width in widths))
     return lines

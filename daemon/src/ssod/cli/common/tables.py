@@ -189,7 +189,10 @@ def _format_flag(value: bool | int) -> str:
 def roles_table(listing: Roles) -> Table:
     return build_table(
         ["role", "members", "in this server's configuration"],
-        [[role.role, ", ".join([*role.members, *(f"{each} (lost)" for each in role.lost)]), ", ".join(role.configured)] for role in listing.roles],
+        [
+            [role.role, ", ".join([*role.members, *(f"{each} (lost)" for each in role.lost)]), ", ".join(role.configured)]
+            for role in listing.roles
+        ],
     )
 
 

@@ -88,7 +88,9 @@ def _snapshot_status_rows(status: Status) -> list[tuple[str, str | None]]:
     snapshots = status.snapshots
     if snapshots is None:
         return []
-    rows = [("SNAPSHOT OVERDUE" if each.overdue else "snapshot", f"{each.name}: {describe_place(each)}") for each in snapshots.places]
+    rows = [
+        ("SNAPSHOT OVERDUE" if each.overdue else "snapshot", f"{each.name}: {describe_place(each)}") for each in snapshots.places
+    ]
     if snapshots.loss is not None:
         rows.insert(0, ("VALUES VANISHED", f"{describe_loss(snapshots.loss)}: see docs/runbooks/values-vanished.md"))
     return [*rows] or [("snapshots", snapshots.sentence)]

@@ -54,7 +54,9 @@ class RowChecker:
         """Leaves out values that cannot be decrypted. Pass the result to the other methods, so that they need not decrypt again."""
         return _decrypt_values(self.keyring, table, table.row_id(row), values, known)
 
-    def inspect(self, table: SignedTable, row: Columns, values: Envelopes = NO_VALUES, known: Plaintexts = NO_PLAINTEXTS) -> Verdict:
+    def inspect(
+        self, table: SignedTable, row: Columns, values: Envelopes = NO_VALUES, known: Plaintexts = NO_PLAINTEXTS
+    ) -> Verdict:
         """Judge a row, and report nothing."""
         keyring, row_id, sealed = self.keyring, table.row_id(row), row["signature"]
         if keyring is None or sealed is None:
@@ -122,14 +124,18 @@ class RowChecker:
             self.state.remember(row_id, verdict.signature, self._sequence, only_if_seen=only_if_seen)
         return verdict
 
-    def check_to_replace(self, table: SignedTable, row: Columns, values: Envelopes, known: Plaintexts = NO_PLAINTEXTS) -> Cause | None:
+    def check_to_replace(
+        self, table: SignedTable, row: Columns, values: Envelopes, known: Plaintexts = NO_PLAINTEXTS
+    ) -> Cause | None:
         """Why a row that a caller wants to replace does not count, or None. Raises NoKeyring if this server cannot check it."""
         cause = self.check(table, row, values, known).cause
         if cause == "unchecked":
             raise self.state.missing_secret_error()
         return cause
 
-    def require(self, table: SignedTable, row: Columns, values: Envelopes = NO_VALUES, known: Plaintexts = NO_PLAINTEXTS) -> Signature:
+    def require(
+        self, table: SignedTable, row: Columns, values: Envelopes = NO_VALUES, known: Plaintexts = NO_PLAINTEXTS
+    ) -> Signature:
         """Raises an error unless the row counts: RowNotTrusted, NoKeyring, or the error of a value that cannot be decrypted."""
         (cause, signature, _unused), row_id = self.check(table, row, values, known), table.row_id(row)
         if cause is None:
@@ -157,9 +163,14 @@ def _decrypt_values(keyring: Keyring | None, table: SignedTable, row: RowId, val
     return plaintexts
 
 
-def hash_values(keyring: Keyring, table: SignedTable, row: RowId, values: Envelopes, known: Plaintexts = NO_PLAINTEXTS) -> frozenset[bytes]:
+def hash_values(
+    keyring: Keyring, table: SignedTable, row: RowId, values: Envelopes, known: Plaintexts = NO_PLAINTEXTS
+) -> frozenset[bytes]:
     """A hash of a plaintext stays the same in a rotation. If a value cannot be decrypted, hash its ciphertext, under a name that
     no field has. Otherwise, somebody could store a guess as the ciphertext, and see whether the row is rejected.
     """
     plaintexts = _decrypt_values(keyring, table, row, values, known)
-    return frozenset(hash_value(each[0], plaintexts[each]) if each in plaintexts else hash_value(f"\0{each[0]}", each[1]) for each in values.items())
+    return frozenset(
+        hash_value(each[0], plaintexts[each]) if each in plaintexts else hash_value(f"\0{each[0]}", each[1])
+        for each in values.items()
+    )

@@ -148,7 +148,9 @@ class RowSigner(RowChecker):
         unsent, self._unsent = self._unsent, set()
         return {row: self.changes[row] for row in unsent if row in self.changes}
 
-    def carry_over(self, table: SignedTable, old: Columns, new: Columns, values: tuple[Envelopes, Envelopes] = ({}, {})) -> dict[str, Any]:
+    def carry_over(
+        self, table: SignedTable, old: Columns, new: Columns, values: tuple[Envelopes, Envelopes] = ({}, {})
+    ) -> dict[str, Any]:
         """Return `new`, signed only if `old` is. It keeps the time of signing, so that withdrawals still apply. `values` are those
         of both rows.
         """
@@ -163,7 +165,9 @@ class RowSigner(RowChecker):
         row, stamp = table.row_id(old), self._replace(table, old, None) + 1
         self._written[row] = Signature(stamp, b"")
         author = self._origins.get(row, RowOrigin()).author._replace(origin=None)
-        self.record(table, row, RowState(stamp, "deleted", table.application_of(old), version=old.get("version") or 0, author=author))
+        self.record(
+            table, row, RowState(stamp, "deleted", table.application_of(old), version=old.get("version") or 0, author=author)
+        )
 
     def _replace(self, table: SignedTable, old: Columns, kept: frozenset[str] | None) -> int:
         """Withdraw the rights of `old` that are not `kept`. None means that the row is deleted. Returns the time that a new
