@@ -48,4 +48,6 @@ def test_another_run_changes_nothing(interrupted_env: Environment) -> None:
 
 
 def test_result_is_the_same_as_after_one_complete_run(env: Environment, interrupted_env: Environment) -> None:
-    assert effective_config(interrupted_env) == effective_config(env)
+    interrupted, complete = effective_config(interrupted_env), effective_config(env)
+    assert not interrupted["files"] ^ complete["files"], sorted(interrupted["files"] ^ complete["files"])
+    assert interrupted == complete

@@ -1,4 +1,7 @@
-"""What an upgrade of the distribution leaves behind. The hosts have only one version of PostgreSQL and of Python, so the tests imitate it."""
+"""What an upgrade of the distribution leaves behind. The hosts have only one version of PostgreSQL and of Python, so the tests imitate it.
+
+They leave an old installation on the host, so this file comes after test_interrupted_site.py, which compares the host's files.
+"""
 
 from __future__ import annotations
 
