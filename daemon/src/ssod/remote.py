@@ -1,10 +1,12 @@
 """Connects a host to the SSO servers that its client.toml lists, with the host's certificate."""
 
 import errno
+import hashlib
 import shlex
 import socket
 import ssl
 import tomllib
+from functools import lru_cache
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -46,25 +48,30 @@ class ClientConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return dict(zip(addresses, (each.name for each in self.servers), strict=True))
 
     def load_tls_context(self) -> ssl.SSLContext:
-        """Raises OSError."""
-        for path in (self.certificate, self.key, self.ca):
-            _check_pem_file(path)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.minimum_version = ssl.TLSVersion.TLSv1_3
-        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # an issuing CA is enough without its root
-        context.load_verify_locations(self.ca)
-        context.load_cert_chain(self.certificate, self.key, password="")
-        return context
+        """All connections share a context until one of its files changes. Raises OSError."""
+        paths = self.certificate, self.key, self.ca
+        return _create_tls_context(*paths, tuple(map(_hash_pem_file, paths)))
 
 
-def _check_pem_file(path: str) -> None:
-    """The errors of OpenSSL name neither the file nor the cause."""
-    with Path(path).open("rb") as file:
-        beginning = file.read(200)
+@lru_cache(maxsize=1)  # each context needs 2 ms and 100 kB, and the delivery service has a connection for each application
+def _create_tls_context(certificate: str, key: str, ca: str, _hashes: tuple[bytes, ...]) -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.minimum_version = ssl.TLSVersion.TLSv1_3
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # an issuing CA is enough without its root
+    context.load_verify_locations(ca)
+    context.load_cert_chain(certificate, key, password="")
+    return context
+
+
+def _hash_pem_file(path: str) -> bytes:
+    """This also checks the file, because the errors of OpenSSL name neither the file nor the cause."""
+    content = Path(path).read_bytes()
+    beginning = content[:200]
     if beginning.startswith(b"$ANSIBLE_VAULT;"):
         raise EncryptedFile(path, "ansible-vault", "ansible-vault decrypt {}")
     if beginning.startswith(b"-----BEGIN ENCRYPTED") or b"Proc-Type: 4,ENCRYPTED" in beginning:
         raise EncryptedFile(path, "a passphrase", "openssl pkey -in {} -out NEW-KEY")
+    return hashlib.sha256(content).digest()
 
 
 def read_client_config(path: Path) -> ClientConfig:

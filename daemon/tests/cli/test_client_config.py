@@ -10,6 +10,7 @@ from pki import Authority
 
 from ssod.cli.common.errors import UsageError
 from ssod.cli.common.tls_transport import load_client_config
+from ssod.remote import ClientConfig
 
 
 @pytest.fixture
@@ -42,3 +43,13 @@ def test_encrypted_key_is_named(config: Path) -> None:
         config.with_name("client.key").write_bytes(content)
         with pytest.raises(UsageError, match=cause):
             load_client_config(config)
+
+
+def test_connections_share_a_tls_context_until_the_certificate_is_renewed(tmp_path: Path) -> None:
+    authority = Authority()
+    certificate, key = authority.issue(tmp_path, "web1", ssod=False)
+    config = ClientConfig(str(certificate), str(key), str(authority.write(tmp_path / "ca.pem")), [])
+    first = config.load_tls_context()
+    assert config.load_tls_context() is first
+    assert authority.issue(tmp_path, "web1", ssod=False) == (certificate, key)
+    assert config.load_tls_context() is not first
