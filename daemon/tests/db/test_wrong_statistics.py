@@ -14,10 +14,10 @@ from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.database import FORCE_INDEX_SCAN_SQL
 from ssod.db.engine import create_database_engine
-from ssod.db.pagination import read_rows_by_keys
+from ssod.db.entries import take_first_entries
+from ssod.db.pagination import attach_field_values, read_rows_after_key, read_rows_by_keys
 from ssod.db.signing.rows import NewSignature, store_signatures
 from ssod.db.signing.tables import CONFIGS
-from ssod.local_copy.source import _read_sizes
 from ssod.mappings.repository import release_accounts
 from ssod.rotation.repository import _BULK_ENVELOPE_UPDATE_SQL
 
@@ -33,6 +33,7 @@ UPDATE pg_class SET reltuples = 1, relpages = pg_relation_size(oid) / 8192 WHERE
 UPDATE pg_class SET reltuples = 2 WHERE relname ~ '^mapping';
 """  # noqa: S608
 ROWS_READ = "SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_xact_user_tables WHERE relname ~ '^(config|mapping)'"
+INDEX_PAGES_READ = "SELECT pg_stat_get_xact_blocks_fetched('config_value_pkey'::regclass)"
 
 
 @pytest.fixture
@@ -65,7 +66,7 @@ def read_mappings(connection: Connection) -> object:
 
 
 def read_sizes(connection: Connection) -> object:
-    return _read_sizes(connection, CONFIGS, [RowId(CONFIGS.name, key) for key in KEYS])
+    return take_first_entries(connection, CONFIGS, [RowId(CONFIGS.name, key) for key in KEYS])
 
 
 def release(connection: Connection) -> None:
@@ -77,3 +78,15 @@ def test_statement_reads_only_its_own_rows(connection: Connection, work: Callabl
     before = connection.exec_driver_sql(ROWS_READ).scalar_one()
     work(connection)
     assert len(NAMES) <= connection.exec_driver_sql(ROWS_READ).scalar_one() - before <= 4 * len(NAMES)
+
+
+def test_values_of_a_page_are_read_without_the_rest_of_the_index(connection: Connection) -> None:
+    def count_index_pages(after: str) -> int:
+        rows = read_rows_after_key(connection, t.config, CONFIGS.key_columns, ("app", after), 10)
+        before = connection.exec_driver_sql(INDEX_PAGES_READ).scalar_one()
+        found = attach_field_values(connection, rows, t.config_value, CONFIGS.key_columns)
+        assert [values for _key, _row, values in found] == [{"password": b"old"}] * 10
+        return int(connection.exec_driver_sql(INDEX_PAGES_READ).scalar_one() - before)
+
+    near_the_end = count_index_pages("c998")
+    assert count_index_pages("c1") <= 2 * near_the_end

@@ -126,7 +126,7 @@ def has_control_character(name: str) -> bool:
     """Whether a name has a control character. This is always a mistake. For example, a single backslash before the letter t means
     a tab in JSON.
     """
-    return re.search(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]", name) is not None
+    return not name.isprintable() and re.search(r"[\x00-\x1f\x7f-\x9f\u2028\u2029]", name) is not None
 
 
 def check_principal(principal: str) -> str:

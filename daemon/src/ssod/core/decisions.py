@@ -1,11 +1,17 @@
 """Answers from the ledger what people have taken away, and when they have last decided about a restore."""
 
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import NamedTuple
 
 from ssod.core import withdrawal_keys as keys
 from ssod.core.rights import NEVER_WITHDRAWN, RowId, Withdrawals, row_right, source_right
 from ssod.core.row_states import RowState
+
+
+@lru_cache(maxsize=1024)  # each read of a value asks for it
+def _removal_key(application: str, field: str) -> str:
+    return keys.to_key(keys.RemovedField(application, field))
 
 
 class Decisions(NamedTuple):
@@ -41,7 +47,7 @@ class Decisions(NamedTuple):
 
     def find_removal(self, application: str, field: str) -> int:
         """When somebody has last removed a field with this name. 0 if nobody has, or if a rollback has undone that."""
-        removal = self.withdrawals.get(keys.to_key(keys.RemovedField(application, field)), NEVER_WITHDRAWN)
+        removal = self.withdrawals.get(_removal_key(application, field), NEVER_WITHDRAWN)
         return removal.at if removal.is_active else 0
 
     def find_removed_fields(self, application: str, fields: Iterable[str], stamp: int) -> set[str]:

@@ -95,9 +95,11 @@ def judge_age(signature: Signature, rights: Collection[str], withdrawals: Withdr
     """Whether somebody has put back a row that a server once signed. `newest` is the time of the newest signature that this server
     has seen for it.
     """
-    entries = {right: withdrawals.get(right, NEVER_WITHDRAWN) for right in rights}
-    if withdrawn := frozenset(right for right, each in entries.items() if each.is_active and each.at >= signature.signed_at):
-        return Verdict("withdrawn", signature, withdrawn)
+    withdrawn = [
+        right for right in rights if (each := withdrawals.get(right)) and each.is_active and each.at >= signature.signed_at
+    ]
+    if withdrawn:
+        return Verdict("withdrawn", signature, frozenset(withdrawn))
     return Verdict("outdated" if signature.signed_at < newest else None, signature)
 
 

@@ -2,6 +2,7 @@
 
 import itertools
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from functools import cache
 from typing import Any, NamedTuple, TypeVar
 
@@ -86,20 +87,25 @@ def entries_from_rows(kind: EntryKind, rows: Iterable[Sequence[Any]]) -> dict[En
     which has a valid signature.
     """
     entries: dict[EntryKey, StoredEntry] = {}
-    for field, envelope, *columns, _unused in rows:
-        key = columns[0], columns[1]
-        if key not in entries:
-            entries[key] = StoredEntry(dict(zip(ENTRY_TABLES[kind].column_names, columns, strict=True)), {})
+    names = ENTRY_TABLES[kind].column_names
+    for row in rows:
+        field, envelope, application, name = row[:4]
+        if (entry := entries.get((application, name))) is None:
+            entry = entries[application, name] = StoredEntry(dict(zip(names, row[2:-1], strict=True)), {})
         if field is not None:
-            entries[key].envelopes[field] = envelope
+            entry.envelopes[field] = envelope
     return entries
+
+
+def read_entries_by_keys(connection: Connection, kind: EntryKind, keys: AbstractSet[EntryKey]) -> dict[EntryKey, StoredEntry]:
+    """The entries are not checked yet. One statement reads a row with its values, so that they belong together."""
+    rows = connection.execute(entries_query(connection.dialect.name, kind), {"keys": encode_pairs(sorted(keys))})
+    return {key: each for key, each in entries_from_rows(kind, rows.all()).items() if key in keys}
 
 
 def read_entries(connection: Connection, kind: EntryKind, application: str, names: Collection[str]) -> dict[str, StoredEntry]:
     """The entries by name, not checked yet."""
-    keys = {(application, name) for name in names}
-    rows = connection.execute(entries_query(connection.dialect.name, kind), {"keys": encode_pairs(keys)})
-    return {key[1]: each for key, each in entries_from_rows(kind, rows).items() if key in keys}
+    return {key[1]: each for key, each in read_entries_by_keys(connection, kind, {(application, name) for name in names}).items()}
 
 
 def open_entry(

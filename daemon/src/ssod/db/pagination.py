@@ -3,9 +3,10 @@
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import groupby
+from operator import itemgetter
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, Table, select, tuple_
+from sqlalchemy import ColumnElement, Connection, Table, and_, func, select, tuple_
 
 from ssod.db.bulk import where_any_pair
 from ssod.db.database import FORCE_INDEX_SCAN_SQL, SLOW_READER_SQL, Database
@@ -16,8 +17,8 @@ from ssod.db.signing.connection import SigningConnection
 Key = tuple[str, ...]
 KeyedRow = tuple[Key, Any]
 
-# Read this many rows of values at a time, because a value may be large.
-VALUE_ROWS_PER_FETCH = 50
+# If the values of a part are larger together (bytes), read only this many of them at a time.
+MAX_FETCHED_BYTES, VALUE_ROWS_PER_FETCH = 4 << 20, 50
 
 
 @contextmanager
@@ -52,7 +53,8 @@ def read_rows_after_key(
     statement = select(table).order_by(*columns).limit(limit)
     if after is not None:
         statement = statement.where(tuple_(*columns) > tuple_(*after))
-    return [(tuple(getattr(row, name) for name in names), row) for row in connection.execute(statement)]
+    positions = [table.c.keys().index(name) for name in names]
+    return [(tuple([row[each] for each in positions]), row) for row in connection.execute(statement).all()]
 
 
 def read_rows_by_keys(connection: Connection, table: Table, keys: Iterable[Key]) -> Iterator[Any]:
@@ -62,25 +64,34 @@ def read_rows_by_keys(connection: Connection, table: Table, keys: Iterable[Key])
         yield from connection.execute(where_any_pair(connection, select(table), first, second, wanted))
 
 
+def is_key_between(columns: Sequence[ColumnElement[Any]], first: Sequence[Any], last: Sequence[Any]) -> ColumnElement[bool]:
+    """Includes both ends. If PostgreSQL compares whole keys, it reads the index until the first column changes. For each part of a
+    large application, that would be all the rest of it. So this compares the columns in which both ends agree separately.
+    """
+    if len(columns) > 1 and first[0] == last[0]:
+        return and_(columns[0] == first[0], is_key_between(columns[1:], first[1:], last[1:]))
+    return and_(tuple_(*columns) >= tuple_(*first), tuple_(*columns) <= tuple_(*last))
+
+
 def attach_field_values(
     connection: Connection, rows: Sequence[KeyedRow], values: Table, names: Sequence[str]
-) -> Iterator[tuple[Key, Any, dict[str, Any]]]:
-    """Yield each of these rows with its values, by field. Values are read only when the caller needs them."""
+) -> Iterator[tuple[Key, Any, dict[str, bytes]]]:
+    """Yield each of these rows with its encrypted values, by field. Large values are read only when the caller needs them."""
     if not rows:
         return
     columns = _columns_by_name(values, names)
-    row_key = tuple_(*columns)
-    statement = (
-        select(values).where(row_key >= tuple_(*rows[0][0]), row_key <= tuple_(*rows[-1][0])).order_by(*columns, values.c.field)
-    )
+    is_wanted = is_key_between(columns, rows[0][0], rows[-1][0])
+    size = connection.scalar(select(func.sum(func.length(values.c.envelope))).where(is_wanted)) or 0
+    statement = select(*columns, values.c.field, values.c.envelope).where(is_wanted).order_by(*columns, values.c.field)
     numbers = {key: number for number, (key, _unused) in enumerate(rows)}
-    yielded = 0
-    with connection.execute(statement, execution_options={"yield_per": VALUE_ROWS_PER_FETCH}) as result:
-        for key, group in groupby(result, lambda value: tuple(getattr(value, name) for name in names)):
+    yielded, is_large = 0, size > MAX_FETCHED_BYTES
+    with connection.execute(statement, execution_options={"yield_per": VALUE_ROWS_PER_FETCH} if is_large else {}) as result:
+        for key, group in groupby(result if is_large else result.all(), itemgetter(slice(len(names)))):
             number = numbers.get(key)
             if number is None:
                 continue  # the row of this value was created or deleted in the meantime
-            yield from ((*row, {}) for row in rows[yielded:number])
-            yield *rows[number], {value.field: value for value in group}
+            if number > yielded:
+                yield from ((*row, {}) for row in rows[yielded:number])
+            yield *rows[number], {field: envelope for *_unused, field, envelope in group}
             yielded = number + 1
     yield from ((*row, {}) for row in rows[yielded:])

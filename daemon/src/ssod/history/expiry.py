@@ -23,7 +23,7 @@ from ssod.db.database import Repository
 from ssod.db.environment import lock_environment
 from ssod.db.expiry import read_expiry_time
 from ssod.db.history import delete_old_versions, read_newest_versions
-from ssod.db.pagination import index_scan_transaction
+from ssod.db.pagination import index_scan_transaction, is_key_between
 from ssod.db.row_changes import RowChanges
 from ssod.db.signing.connection import SigningConnection
 from ssod.errors import DatabaseUnavailable
@@ -108,7 +108,11 @@ class ExpiryRepository(Repository):
             last = connection.execute(
                 select(*_ENTRY_COLUMNS).where(*window).order_by(*_ENTRY_COLUMNS).offset(batch_size - 1).limit(1)
             ).first()
-            entries = connection.execute(_ENTRIES_QUERY.where(*window, *([] if last is None else [key <= tuple_(*last)]))).all()
+            if last is not None and after is not None:
+                window = [is_key_between(_ENTRY_COLUMNS, after, last), key != tuple_(*after)]
+            elif last is not None:
+                window = [key <= tuple_(*last)]
+            entries = connection.execute(_ENTRIES_QUERY.where(*window)).all()
             limits = dict(_read_limits(connection, {each.application for each in entries})) if entries else {}
             expired = RowChanges()
             for each in (each for each in entries if each.application in limits):

@@ -14,7 +14,7 @@ from ssod.db.bulk import bulk_update_sql
 from ssod.db.database import Repository
 from ssod.db.entries import take_batch
 from ssod.db.environment import require_master_with_secret
-from ssod.db.pagination import index_scan_read, index_scan_transaction
+from ssod.db.pagination import index_scan_read, index_scan_transaction, is_key_between
 
 _OLD = t.old_version.c
 _KEY = (_OLD.application, _OLD.kind, _OLD.name, _OLD.version)
@@ -63,14 +63,13 @@ class OldVersionRepository(Repository):
         continue, or None at the end.
         """
         query = select(*_KEY).where(_OLD.key_id.in_(key_ids), _OLD.envelope.is_not(None)).order_by(*_KEY).limit(limit)
-        if after is not None:
-            query = query.where(tuple_(*_KEY) > tuple_(*after))
+        page = query if after is None else query.where(tuple_(*_KEY) > tuple_(*after))
         with index_scan_read(self._database) as connection:
-            sizes = {OldVersionKey(*row[:4]): row[4] for row in connection.execute(query.add_columns(func.length(_OLD.envelope)))}
+            sizes = {OldVersionKey(*row[:4]): row[4] for row in connection.execute(page.add_columns(func.length(_OLD.envelope)))}
             if not sizes:
                 return {}, None
             batch = take_batch(sizes)
-            rows = connection.execute(query.add_columns(_OLD.envelope).where(tuple_(*_KEY) <= tuple_(*batch[-1])))
+            rows = connection.execute(query.add_columns(_OLD.envelope).where(is_key_between(_KEY, batch[0], batch[-1])))
             envelopes = {OldVersionKey(*row[:4]): row[4] for row in rows}
         return envelopes, None if len(batch) == len(sizes) < limit else batch[-1]
 

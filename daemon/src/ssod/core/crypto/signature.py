@@ -34,5 +34,5 @@ def seal_signature(keyring: Keyring, row: RowId, signature: Signature, random: R
 def open_signature(keyring: Keyring, row: RowId, sealed: bytes) -> Signature:
     """Raises CiphertextRejected, UnknownKeyId."""
     plaintext, start = keyring.decrypt(signature_place(row), sealed), _TIME_BYTES + _CONTENT_HASH_BYTES
-    values = frozenset(plaintext[at : at + _VALUE_HASH_BYTES] for at in range(start, len(plaintext), _VALUE_HASH_BYTES))
+    values = frozenset([plaintext[at : at + _VALUE_HASH_BYTES] for at in range(start, len(plaintext), _VALUE_HASH_BYTES)])
     return Signature(int.from_bytes(plaintext[:_TIME_BYTES]), plaintext[_TIME_BYTES:start], values)

@@ -52,7 +52,12 @@ class RowChecker:
 
     def decrypt_values(self, table: SignedTable, row: Columns, values: Envelopes, known: Plaintexts = NO_PLAINTEXTS) -> Plaintexts:
         """Leaves out values that cannot be decrypted. Pass the result to the other methods, so that they need not decrypt again."""
-        return _decrypt_values(self.keyring, table, table.row_id(row), values, known)
+        keyring, row_id, plaintexts = self.keyring, table.row_id(row), {}
+        for each in values.items():
+            plaintext = known[each] if each in known else _decrypt_value(keyring, table, row_id, *each)
+            if plaintext is not None:
+                plaintexts[each] = plaintext
+        return plaintexts
 
     def inspect(
         self, table: SignedTable, row: Columns, values: Envelopes = NO_VALUES, known: Plaintexts = NO_PLAINTEXTS
@@ -91,8 +96,9 @@ class RowChecker:
         read a later field with that name must not get it.
         """
         application = row["application"]
-        stamp = self.read_stamp(table, row) if any(self.decisions.find_removal(application, each) for each in values) else 0
-        removed = self.decisions.find_removed_fields(application, values, stamp)
+        if not any(self.decisions.find_removal(application, each) for each in values):
+            return dict(values)
+        removed = self.decisions.find_removed_fields(application, values, self.read_stamp(table, row))
         return {field: each for field, each in values.items() if field not in removed}
 
     def _open(self, keyring: Keyring, row: RowId, sealed: bytes) -> Signature | None:
@@ -150,17 +156,13 @@ class RowChecker:
         return self.state.missing_secret_error() if cause == "unchecked" else rejected_row_error(row, cause)
 
 
-def _decrypt_values(keyring: Keyring | None, table: SignedTable, row: RowId, values: Envelopes, known: Plaintexts) -> Plaintexts:
-    plaintexts = {}
-    for each in values.items():
-        if each in known:
-            plaintexts[each] = known[each]
-        elif keyring is not None and table.values is not None:
-            try:
-                plaintexts[each] = keyring.decrypt(table.values.place(row.key[0], row.key[1], each[0]), each[1])
-            except Rejected:
-                continue
-    return plaintexts
+def _decrypt_value(keyring: Keyring | None, table: SignedTable, row: RowId, field: str, envelope: bytes) -> bytes | None:
+    if keyring is None or table.values is None:
+        return None
+    try:
+        return keyring.decrypt(table.values.place(row.key[0], row.key[1], field), envelope)
+    except Rejected:
+        return None
 
 
 def hash_values(
@@ -169,8 +171,8 @@ def hash_values(
     """A hash of a plaintext stays the same in a rotation. If a value cannot be decrypted, hash its ciphertext, under a name that
     no field has. Otherwise, somebody could store a guess as the ciphertext, and see whether the row is rejected.
     """
-    plaintexts = _decrypt_values(keyring, table, row, values, known)
-    return frozenset(
-        hash_value(each[0], plaintexts[each]) if each in plaintexts else hash_value(f"\0{each[0]}", each[1])
-        for each in values.items()
-    )
+    hashes = []
+    for each in values.items():
+        plaintext = known[each] if known and each in known else _decrypt_value(keyring, table, row, *each)
+        hashes.append(hash_value(f"\0{each[0]}", each[1]) if plaintext is None else hash_value(each[0], plaintext))
+    return frozenset(hashes)

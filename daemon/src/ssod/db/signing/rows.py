@@ -45,11 +45,11 @@ def inspect_rows(connection: SigningConnection, table: SignedTable, rows: Sequen
     if table.values is None:
         yield from (InspectedRow(row._mapping, {}, signer.inspect(table, row._mapping)) for _unused, row in rows)
         return
-    for key, row, by_field in attach_field_values(connection, rows, table.values.table, table.key_columns):
-        values = {field: value.envelope for field, value in by_field.items()}
-        verdict = signer.inspect(table, row._mapping, values)
+    for key, columns, values in attach_field_values(connection, rows, table.values.table, table.key_columns):
+        row = dict(zip(table.column_names, columns, strict=True))  # much faster to read than SQLAlchemy's mapping
+        verdict = signer.inspect(table, row, values)
         if verdict.cause != "altered":
-            yield InspectedRow(row._mapping, values, verdict)
+            yield InspectedRow(row, values, verdict)
         elif again := read_row_with_values(connection, table, key):  # a server may have written it between the two statements
             yield InspectedRow(*again, signer.inspect(table, *again))
 

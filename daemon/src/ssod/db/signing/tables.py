@@ -32,6 +32,8 @@ HISTORY_COLUMNS = ("history_versions", "history_days", "created_at")
 # The flags of an application that decide who gets credentials, each with the value that allows more.
 PERMISSIVE_FLAGS = {"tickets_allowed": True, "tickets_validated": False, "tickets_single_use": False}
 
+_encode_sorted = msgspec.json.Encoder(order="sorted").encode
+
 
 class ValueTable(NamedTuple):
     table: Table
@@ -62,7 +64,7 @@ class SignedTable:
 
     @cached_property
     def key_columns(self) -> list[str]:
-        return self.table.primary_key.columns.keys()
+        return [str(name) for name in self.table.primary_key.columns.keys()]  # noqa: SIM118  not a dict
 
     @cached_property
     def signed_columns(self) -> tuple[str, ...]:
@@ -97,13 +99,14 @@ class SignedTable:
         return self.rights_of(row) - (frozenset() if is_only_a_right else {row_right(self.row_id(row))})
 
     def hash_content(self, row: Columns) -> bytes:
-        content = [format_ledger_time(as_utc(row[name])) if isinstance(row[name], datetime) else row[name] for name in self.columns]
-        groups = [[row.get(name) for name in group] for group in self.optional_columns]
-        while groups and all(each is None for each in groups[-1]):
-            groups.pop()
-        content += [each for group in groups for each in group]
+        content = [format_ledger_time(as_utc(each)) if isinstance(each := row[name], datetime) else each for name in self.columns]
+        if self.optional_columns:
+            groups = [[row.get(name) for name in group] for group in self.optional_columns]
+            while groups and all(each is None for each in groups[-1]):
+                groups.pop()
+            content += [each for group in groups for each in group]
         try:
-            return hashlib.sha256(msgspec.json.encode(content, order="sorted")).digest()
+            return hashlib.sha256(_encode_sorted(content)).digest()
         except UnicodeEncodeError:  # JSON can have half a character, and no server writes that
             return b""
 
