@@ -51,13 +51,15 @@ class Ssoctl:
         return os.environ | {"PYTHONPATH": str(Path(ssod.__file__).parents[1]), "NO_COLOR": "1", "TERM": "dumb"}
 
 
-def run_in_terminal(ssoctl: Ssoctl, arguments: Sequence[str | Path], answers: Sequence[tuple[str, str]]) -> tuple[int, str]:
+def run_in_terminal(
+    ssoctl: Ssoctl, arguments: Sequence[str | Path], answers: Sequence[tuple[str, str]], term: str = "dumb"
+) -> tuple[int, str]:
     """Run `ssoctl` in its own terminal, and type each answer as soon as its question appears."""
     terminal, child_side = pty.openpty()
     # This must be the controlling terminal of the process, because passphrases are read from /dev/tty, and Ctrl-C comes from it.
     process = subprocess.Popen(
         ["setsid", "--ctty", *ssoctl.command(*arguments)],  # noqa: S607  the path of setsid differs between systems
-        env=ssoctl.environment,
+        env=ssoctl.environment | {"TERM": term},
         stdin=child_side,
         stdout=child_side,
         stderr=child_side,

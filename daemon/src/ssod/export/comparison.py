@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from functools import partial
+from operator import attrgetter
 
 from ssod.applications.ciphertexts import PlaceOfField
 from ssod.applications.plan import describe_application_changes, describe_long_lists
@@ -13,11 +14,23 @@ from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.field_dates import date_changes, next_dates
 from ssod.core.history import diff_fields
+from ssod.db.records import EncryptedMapping
 from ssod.db.signing.tables import MAPPINGS
 from ssod.errors import Rejected
 from ssod.export.import_repository import ReplacedRows, RetiredEntries, StoreRows
 from ssod.export.rows import config_label, mapping_label, unit_credential_label
 from ssod.schemas.export import Replacement
+
+
+def omit_identical_mappings(imported: StoreRows, existing: StoreRows) -> StoreRows:
+    """Leave out the mappings that are stored with the same attributes and the same ciphertexts. They need no further work."""
+    attributes = attrgetter(*MAPPINGS.signed_columns)
+    stored = {(owner, each.principal): (attributes(each), envelopes) for owner, (each, envelopes) in existing.mappings}
+
+    def is_identical(application: str, sealed: EncryptedMapping) -> bool:
+        return stored.get((application, sealed.mapping.principal)) == (attributes(sealed.mapping), sealed.envelopes)
+
+    return imported._replace(mappings=[each for each in imported.mappings if not is_identical(*each)])
 
 
 class ImportComparison:
@@ -130,6 +143,8 @@ class ImportComparison:
         self, label: str, place: PlaceOfField, stored: Mapping[str, bytes], imported: Mapping[str, bytes]
     ) -> list[tuple[str, str]]:
         """The name of each field that differs, with a sentence."""
+        if stored == imported:
+            return []
         changes = diff_fields(self._decrypt(label, place, stored), self._decrypt(label, place, imported))
         verbs = (("is added", changes.added), ("changes", changes.changed), ("is removed", changes.removed))
         return sorted((field, f"field {field} {verb}") for verb, fields in verbs for field in fields)

@@ -3,14 +3,13 @@
 import msgspec
 
 from ssod.common.ports import Call
+from ssod.core.limits import MAX_BATCH_ENTRIES
 from ssod.db.environment import EnvironmentRepository
 from ssod.errors import InvalidValue
 from ssod.export.document import StorePage
 from ssod.export.export_repository import EXPORT_SECTION_COUNT, ExportCursor, ExportRepository
 from ssod.export.rows import rows_to_export_page
 from ssod.node.context import ServiceBase, ServiceContext
-
-MAX_EXPORT_PAGE_ENTRIES = 500
 
 _export_cursor_decoder = msgspec.json.Decoder(ExportCursor)
 
@@ -27,7 +26,7 @@ class StoreExporter(ServiceBase):
         cursor = None if after is None else _parse_export_cursor(after)
         permit.audit("export store", after or "")
         environment = await self._executor(self._environment.read)
-        rows, last = await self._executor(self._pages.read_page, cursor, MAX_EXPORT_PAGE_ENTRIES)
+        rows, last = await self._executor(self._pages.read_page, cursor, MAX_BATCH_ENTRIES)
         return rows_to_export_page(environment.id, rows, None if last is None else msgspec.json.encode(last).decode())
 
 

@@ -4,7 +4,6 @@ encrypted.
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from datetime import datetime
 from functools import partial
@@ -20,21 +19,19 @@ from ssod.applications.repository import count_application_data, removed_fields
 from ssod.core.crypto.envelope import cut_key_id
 from ssod.core.history import UNKNOWN_AUTHOR, Author, EntryKind
 from ssod.core.pending import PENDING_SUFFIX, TARGET_CHANGE
-from ssod.core.rights import RowId
 from ssod.db import schema as t
 from ssod.db.applications import ApplicationCache, read_applications
 from ssod.db.bulk import is_any_pair, where_any_pair
 from ssod.db.changes import Change
 from ssod.db.database import Repository
-from ssod.db.entries import value_table
+from ssod.db.entries import ENTRY_TABLES, read_entries_by_keys, value_table
 from ssod.db.entry_writer import EntryWrite, WriteContext, WriteOptions, draft_entries, write_entries
 from ssod.db.grant_writer import add_grant, grant_from_row
-from ssod.db.history import NEWEST_TIME_SQL, HistoryWriter, split_fields
+from ssod.db.history import NEWEST_TIME_SQL, EntryKey, HistoryWriter, split_fields
 from ssod.db.pagination import Key, index_scan_read, read_rows_by_keys
 from ssod.db.records import Application, ConfigRecord, EncryptedMapping, UnitCredential
 from ssod.db.signing.connection import SigningConnection
-from ssod.db.signing.rows import read_row_with_values
-from ssod.db.signing.tables import CONFIGS, MAPPINGS, ROLE_MEMBERS, UNIT_GRANTS, Columns, SignedTable
+from ssod.db.signing.tables import ROLE_MEMBERS, UNIT_GRANTS, Columns
 from ssod.errors import VersionConflict
 from ssod.mappings.repository import attributes_of, mapping_from_row, release_accounts
 
@@ -102,21 +99,14 @@ class NewVersion(NamedTuple):
 
 
 def _read_with_values(
-    connection: SigningConnection, table: SignedTable, keys: Sequence[Key]
+    connection: SigningConnection, kind: EntryKind, keys: Sequence[EntryKey]
 ) -> Iterator[tuple[Columns, dict[str, bytes]]]:
     """Raises the errors of `RowSigner.require`, because an import must not call a rejected row unchanged."""
-    assert table.values is not None  # noqa: S101  for the type checker
-    signer = connection.signer
-    values: defaultdict[RowId, dict[str, bytes]] = defaultdict(dict)
-    for value in read_rows_by_keys(connection, table.values.table, keys):
-        values[table.row_id(value._mapping)][value.field] = value.envelope
-    for row in read_rows_by_keys(connection, table.table, keys):
-        row_id = table.row_id(row._mapping)
-        is_doubtful = signer.inspect(table, row._mapping, values[row_id]).cause is not None
-        # A server may have written the row between the two statements.
-        if is_doubtful and (again := read_row_with_values(connection, table, row_id.key)):
-            signer.require(table, *again)
-        yield row._mapping, signer.omit_removed_fields(table, row._mapping, values[row_id])
+    signer, table = connection.signer, ENTRY_TABLES[kind]
+    for row, values in read_entries_by_keys(connection, kind, set(keys)).values() if keys else ():
+        if signer.inspect(table, row, values).cause is not None:
+            signer.require(table, row, values)
+        yield row, signer.omit_removed_fields(table, row, values)
 
 
 def application_mapping_from_row(row: Columns, envelopes: dict[str, bytes]) -> MappingWithApplication:
@@ -137,8 +127,8 @@ class ImportRepository(Repository):
             return StoreRows(
                 read_applications(connection, imported.application_names()),
                 read_role_members(connection),
-                [config_from_row(*each) for each in _read_with_values(connection, CONFIGS, configs)],
-                [application_mapping_from_row(*each) for each in _read_with_values(connection, MAPPINGS, mappings)],
+                [config_from_row(*each) for each in _read_with_values(connection, "config", configs)],
+                [application_mapping_from_row(*each) for each in _read_with_values(connection, "mapping", mappings)],
                 [grant_from_row(row._mapping) for row in grants],
             )
 
@@ -161,7 +151,7 @@ class ImportRepository(Repository):
         return RetiredEntries(
             self._find_in_history("config", configs, is_destroyed | has_ended | _H.fields.endswith(TARGET_CHANGE)),
             self._find_in_history("mapping", imported.mapping_keys(), is_destroyed)
-            | self._find_in_history("mapping", existing.mapping_keys(), is_own),
+            | self._find_in_history("mapping", imported.mapping_keys() & existing.mapping_keys(), is_own),
         )
 
     def _find_in_history(self, kind: EntryKind, keys: set[Key], condition: ColumnElement[bool]) -> set[Key]:

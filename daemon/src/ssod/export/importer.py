@@ -8,7 +8,7 @@ Entries that exist with the same content stay as they are. So an interrupted imp
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from functools import partial
 
 from msgspec import UNSET
@@ -24,9 +24,10 @@ from ssod.core.crypto import envelope
 from ssod.core.crypto.keyring import Keyring
 from ssod.core.crypto.places import config_place, credential_place
 from ssod.core.mappings import requires_unique_external_ids
+from ssod.db.pagination import Key
 from ssod.db.records import Application
 from ssod.errors import ImportRefused, WouldLockOutCaller
-from ssod.export.comparison import ImportComparison
+from ssod.export.comparison import ImportComparison, omit_identical_mappings
 from ssod.export.document import ImportRequest
 from ssod.export.import_repository import ImportRepository, ReplacedRows, RetiredEntries, StoreRows
 from ssod.export.rows import (
@@ -80,7 +81,9 @@ class StoreImporter(ServiceBase):
         existing = await self._executor(self._repository.find_existing, imported)
         applications = {each.name: each for each in (*existing.applications, *imported.applications)}
         conditions += find_import_errors(store, imported, applications)
-        conditions += await self._account_conflicts(imported, applications)
+        all_mappings, imported = imported.mapping_keys(), omit_identical_mappings(imported, existing)
+        conditions += await self._account_conflicts(imported, all_mappings, applications)
+        identical_count = len(store.mappings) - len(imported.mappings)
         limiter = ImportLimiter(existing, deleted)
         retired = (
             RetiredEntries() if with_old_passwords else await self._executor(self._repository.find_retired, imported, existing)
@@ -89,6 +92,7 @@ class StoreImporter(ServiceBase):
             imported = limiter.limit(imported, await self._executor(self._repository.find_deleted_mappings, imported, existing))
         keyring = self._node.keyring_for_decryption() if _has_encrypted_values(imported, existing) else None
         comparison = ImportComparison(existing, keyring, conditions, retired)
+        comparison.unchanged["mappings"] = identical_count
         await comparison.compare(imported)
         new, different = comparison.new, comparison.different
         if replace:
@@ -108,7 +112,9 @@ class StoreImporter(ServiceBase):
             withheld=limiter.withheld + comparison.withheld or UNSET,
         )
 
-    async def _account_conflicts(self, imported: StoreRows, applications: Mapping[str, Application]) -> list[str]:
+    async def _account_conflicts(
+        self, imported: StoreRows, in_import: Container[Key], applications: Mapping[str, Application]
+    ) -> list[str]:
         """In some applications, an account may belong to only one principal. Return a sentence for each mapping whose account
         already belongs to a principal that is not in the import. Those in the import may exchange their accounts.
         """
@@ -116,7 +122,6 @@ class StoreImporter(ServiceBase):
         for application, (mapping, _unused) in imported.mappings:
             if application in applications and requires_unique_external_ids(applications[application].type):
                 owners.setdefault(application, {})[mapping.external_id] = mapping.principal
-        in_import = {(application, mapping.principal) for application, (mapping, _unused) in imported.mappings}
         return [
             f"{mapping_label(application, new_owners[account])}: {account} is the account of {owner}"
             for application, new_owners in owners.items()

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 import yaml
 from fake_ssod import FakeSsod, Reply, Request, ok, problem
-from ssoctl_harness import Ssoctl
+from ssoctl_harness import Ssoctl, run_in_terminal
 from ssoctl_samples import ENVIRONMENT
 from waiting import press_ctrl_c
 
@@ -94,6 +94,17 @@ def test_export_writes_a_complete_private_file(ssoctl: Ssoctl, tmp_path: Path) -
     assert ssoctl("export", "--output", target).code == 0
     assert stat.S_IMODE(target.stat().st_mode) == 0o600
     assert target.read_text() == ssoctl("export").out
+
+
+def test_export_and_import_show_their_progress_at_a_terminal(
+    export_ssod: FakeSsod, import_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path
+) -> None:
+    target = tmp_path / "store.yml"
+    exit_code, screen = run_in_terminal(ssoctl, ["export", "--output", target], [], "xterm")
+    assert (exit_code, "3 entries, " in screen) == (0, True), screen
+    exit_code, screen = run_in_terminal(ssoctl, ["import", target], [])
+    assert (exit_code, "3 entries, " in screen) == (0, True), screen
+    assert "entries, " not in run_in_terminal(ssoctl, ["export"], [], "xterm")[1]  # a bar would mix with the export
 
 
 def test_export_keeps_the_older_file_if_it_fails(export_ssod: FakeSsod, ssoctl: Ssoctl, tmp_path: Path) -> None:

@@ -43,6 +43,6 @@ def progress_bar(total: int | None, unit: str, *, quiet: bool = False) -> Iterat
 
     label = TextColumn("{task.fields[text]}" + ("" if total is None else ", remaining"))
     columns = [BarColumn(), TaskProgressColumn(), label, TimeRemainingColumn()]
-    with Progress(*columns, console=Console(stderr=True), transient=total is None) as progress_bar:
+    with Progress(*columns, console=Console(stderr=True), transient=total is None, redirect_stdout=False) as progress_bar:
         task = progress_bar.add_task("", total=total, text="")
         yield lambda completed, counted: progress_bar.update(task, completed=completed, text=text(counted))

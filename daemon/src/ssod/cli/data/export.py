@@ -15,7 +15,7 @@ from ssod.cli.common.errors import CliError, CommandRefused
 from ssod.cli.common.files import check_output_path, stream_size, write_private_file
 from ssod.cli.common.options import AsJson, DryRun, path_argument, path_option
 from ssod.cli.common.output import echo, print_indented_json
-from ssod.cli.common.progress import progress_bar
+from ssod.cli.common.progress import ProgressCallback, progress_bar
 from ssod.cli.common.session import CliSession, get_session
 from ssod.cli.common.steps import ChangeStep
 from ssod.cli.formats.export_reader import ExportFile, open_seekable
@@ -34,20 +34,26 @@ def export(
 
     The file has the applications, roles, configurations and mappings.
     """
-    pages = _fetch_export_pages(get_session(context).client)
-    if output is None:
-        sys.stdout.buffer.writelines(line.encode() for line in render_export(pages))
-        return
-    check_output_path(output)
-    write_private_file(output, (line.encode() for line in render_export(pages)))
+    client = get_session(context).client
+    if output is not None:
+        check_output_path(output)
+    # A bar would mix with an export on the same terminal.
+    with progress_bar(None, "entries", quiet=not sys.stderr.isatty() or (output is None and sys.stdout.isatty())) as advance:
+        lines = (line.encode() for line in render_export(_fetch_export_pages(client, advance)))
+        if output is None:
+            sys.stdout.buffer.writelines(lines)
+            return
+        write_private_file(output, lines)
     echo(f"the store is exported to {output}")
 
 
-def _fetch_export_pages(client: SsodClient) -> Iterator[Page]:
-    query = ""
+def _fetch_export_pages(client: SsodClient, advance: ProgressCallback) -> Iterator[Page]:
+    query, count = "", 0
     while True:
         page: Page = client.get(api_path("export") + query, dict, CHANGE_TIMEOUT_SECONDS).document
         after = page["next"]
+        count += sum(len(page[section]) for section in Counts.__struct_fields__)
+        advance(count, count)
         yield page
         if after is None:
             return

@@ -1,10 +1,11 @@
 """Writes the file of `ssoctl export`: YAML with one line for each entry, so that two exports can be compared."""
 
-import json
 import re
 from collections.abc import Iterable, Iterator
 from itertools import chain, groupby
 from typing import Any
+
+import msgspec
 
 from ssod.cli.common.errors import CommandRefused
 from ssod.cli.formats.export_format import EXPORT_SECTIONS, MAX_EXPORT_LINE_BYTES, Entry
@@ -58,4 +59,7 @@ def _entries_in_section_order(pages: Iterable[Page]) -> Iterator[tuple[str, Any]
 
 def _to_yaml_safe_json(value: Any) -> str:
     """JSON that is also valid YAML."""
-    return _YAML_UNSAFE_CHARACTERS.sub(lambda match: f"\\u{ord(match[0]):04x}", json.dumps(value, ensure_ascii=False))
+    text = msgspec.json.format(msgspec.json.encode(value), indent=0).decode()
+    if text.isascii() and "\x7f" not in text:  # much faster than the search
+        return text
+    return _YAML_UNSAFE_CHARACTERS.sub(lambda match: f"\\u{ord(match[0]):04x}", text)

@@ -41,8 +41,9 @@ def split_import_batches(entries: ImportEntrySource, keeps_application: Callable
     for section, chunk in _chunk_entries_by_section(entries):
         body: dict[str, object] = {"format": EXPORT_FORMAT_ID, section: chunk}
         if section == "mappings":
-            body["disabled_by_user"] = [_mapping_reference(entry) for entry in chunk if mapping_id_hash(entry) in disabled]
-            disabled.difference_update(map(mapping_id_hash, chunk))
+            found = [entry for entry in chunk if mapping_id_hash(entry) in disabled] if disabled else []
+            body["disabled_by_user"] = list(map(_mapping_reference, found))
+            disabled.difference_update(map(mapping_id_hash, found))
         if keeps_application and section not in {"applications", "roles"}:
             needed = sorted({str(entry.get("application")) for entry in chunk} & entries.applications.keys())
             body["applications"] = [entries.applications[name] for name in needed if not keeps_application(name)]
