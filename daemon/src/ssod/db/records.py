@@ -299,8 +299,12 @@ class EncryptedMapping(NamedTuple):
 
 class MappingChange(NamedTuple):
     """A new state of a mapping. `mapping.version` is the version that it replaces. `envelopes` has the new encrypted values, or is
-    None if they stay as they are.
+    None if they stay as they are. `plaintexts` has them by field and envelope, which spares the writer their decryption.
     """
 
     mapping: Mapping
     envelopes: dict[str, bytes] | None
+    plaintexts: dict[tuple[str, bytes], bytes] | None = None
+
+    def __repr__(self) -> str:
+        return f"MappingChange({self.mapping.principal})"

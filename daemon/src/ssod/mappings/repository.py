@@ -250,8 +250,9 @@ class MappingRepository(Repository):
                 options=WriteOptions(if_version=mapping.version, merge=envelopes is None and mapping.rejected is None),
                 context=context,
                 attributes=attributes_of(mapping),
+                plaintexts=plaintexts or {},
             )
-            for mapping, envelopes in changes
+            for mapping, envelopes, plaintexts in changes
         ]
         draft = draft_entries(self._database, "mapping", writes, self._applications)
         try:

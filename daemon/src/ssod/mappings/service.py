@@ -365,7 +365,8 @@ class MappingService(ServiceBase):
         place = partial(credential_place, application.name, desired.principal)
         envelopes = encrypt_fields(keyring, place, desired.credentials, self._random)
         key_ids = dict.fromkeys(envelopes, keyring.current.id)
-        return MappingChange(result.mapping._replace(key_ids=key_ids), envelopes)
+        plaintexts = {(field, each): desired.credentials[field].encode() for field, each in envelopes.items()}
+        return MappingChange(result.mapping._replace(key_ids=key_ids), envelopes, plaintexts)
 
 
 def _only_disables(before: Mapping, desired: MappingSpec) -> bool:
