@@ -25,7 +25,7 @@ from holdfast import pid_of
 from load import LoadFailed
 from pki import Authority
 from postgres import SUPERUSER, Postgres
-from processes import LOAD_CPU, SERVER_CPU, cpu_seconds, lower_priority, pin
+from processes import LOAD_CPU, SERVER_CPU, cpu_seconds, family_cpu_seconds, lower_priority, pin
 from servers import FIELDS, Server, make_ready
 from waiting import wait_for
 
@@ -52,11 +52,6 @@ SELECT xact_commit + xact_rollback, xact_commit + xact_rollback + (
 """
 
 
-def _times(pid: int) -> list[int]:
-    """User and system time of a process, and then of its ended children, in ticks."""
-    return [int(each) for each in Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[11:15]]
-
-
 class Database(Postgres):
     """A PostgreSQL with TLS on one CPU, with room for the connections of many servers."""
 
@@ -76,15 +71,6 @@ class Database(Postgres):
     def rows(self, question: str) -> list[tuple[int, ...]]:
         with psycopg.connect(host=str(self.directory), port=self.port, dbname="postgres", user=SUPERUSER) as connection:
             return connection.execute(question).fetchall()  # type: ignore[call-overload,no-any-return]
-
-    def tree_seconds(self) -> float:
-        """CPU seconds of all its processes, including those that have ended. The precision is 10 ms."""
-        while True:
-            # If a process ends during the count, start again. Otherwise, that process would be missing in both sums.
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                first, *others = self.process_ids()
-                ticks = sum(_times(first)) + sum(sum(_times(pid)[:2]) for pid in others)
-                return ticks / os.sysconf("SC_CLK_TCK")
 
     def pgbench(self, *arguments: str) -> str:
         connection = ["-h", str(self.directory), "-p", str(self.port), "-U", SUPERUSER]
@@ -154,10 +140,10 @@ class Site:
 
     def run(self, seconds: float) -> Run:
         fleet = self._fleet_cpu()
-        began, tree = time.monotonic(), self._primary.tree_seconds()
+        began, tree = time.monotonic(), family_cpu_seconds(self._primary.process_ids()[0])
         own = resource.getrusage(resource.RUSAGE_CHILDREN)
         output = self._primary.pgbench("-c", str(CLIENTS), "-T", f"{seconds:.0f}", "-M", "prepared")
-        passed, used = time.monotonic() - began, self._primary.tree_seconds() - tree
+        passed, used = time.monotonic() - began, family_cpu_seconds(self._primary.process_ids()[0]) - tree
         now = resource.getrusage(resource.RUSAGE_CHILDREN)
         used += now.ru_utime + now.ru_stime - own.ru_utime - own.ru_stime
         after = self._fleet_cpu()

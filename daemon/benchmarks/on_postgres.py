@@ -12,9 +12,21 @@ from postgres import Postgres
 
 
 def run(postgres: Postgres, measure: Callable[[Path], list[Figure]], report: Path, *, quick: bool) -> int:
+    """Like `run_in_directory`, while this PostgreSQL runs."""
+
+    def start_and_measure(root: Path) -> list[Figure]:
+        postgres.start()
+        return measure(root)
+
+    try:
+        return run_in_directory(start_and_measure, report, quick=quick)
+    finally:
+        postgres.remove()
+
+
+def run_in_directory(measure: Callable[[Path], list[Figure]], report: Path, *, quick: bool) -> int:
     """Return the exit code: 1 if a target is missed, 2 if the measurement failed. `measure` gets a temporary directory."""
     try:
-        postgres.start()
         with tempfile.TemporaryDirectory(prefix="hf-bench-") as root:
             figures = measure(Path(root))
     except AssertionError as error:
@@ -25,6 +37,4 @@ def run(postgres: Postgres, measure: Callable[[Path], list[Figure]], report: Pat
     except Exception:
         traceback.print_exc()  # an uncaught exception would give exit code 1, which means that a target was missed
         return 2
-    finally:
-        postgres.remove()
     return finish(figures, report, quick=quick)

@@ -19,10 +19,29 @@ def cpu_seconds(pid: int) -> float:
     return time.clock_gettime((~pid << 3) | 2)
 
 
-def resident_mb(pid: int) -> float:
+def family_cpu_seconds(pid: int) -> float:
+    """Like `cpu_seconds`, with its children. Those that have ended count in steps of 10 ms."""
+    while True:
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        ended_ticks = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[13:15]
+        # If a child ends during the count, start again. Otherwise, it would be missing in both sums.
+        with contextlib.suppress(OSError):
+            return sum(map(cpu_seconds, [pid, *map(int, children)])) + sum(map(int, ended_ticks)) / os.sysconf("SC_CLK_TCK")
+
+
+def resident_mb(pid: int, key: str = "VmRSS") -> float:
     """Resident memory in MB (10^6 bytes)."""
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
-    return next(int(line.split()[1]) * 1024 / 1e6 for line in lines if line.startswith("VmRSS"))
+    return next(int(line.split()[1]) * 1024 / 1e6 for line in lines if line.startswith(key))
+
+
+def peak_mb(pid: int) -> float:
+    """The highest resident memory since the start of the process, or since `reset_peak`."""
+    return resident_mb(pid, "VmHWM")
+
+
+def reset_peak(pid: int) -> None:
+    Path(f"/proc/{pid}/clear_refs").write_text("5")
 
 
 def pin(pid: int, cpu: int) -> None:
