@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from servers import IDENTITY
 from sized_site import INDIVIDUAL, Cost, Site
+from snapshot_fixtures import places_of
 
 RECIPIENT = str(IDENTITY.to_public())
 
@@ -63,7 +64,7 @@ def _show_deliveries(site: Site) -> Cost:
 
 
 def _unpack_snapshot(site: Site) -> Cost:
-    newest = max((site.server.root / "snapshots").rglob("*.age"))
+    newest = site.server.root / "snapshots" / places_of(site.server)["server m1"]["snapshot"]
     return site.ssoctl(f"snapshot unpack {newest} --output unpacked{{n}} {_KEY}")
 
 
@@ -112,9 +113,6 @@ ITEMS = [
     command("secret backup", f"--output backup{{n}}.age --recipient {RECIPIENT}"),
     command("secret prove", f"backup.age --database {{url}} {_KEY}", grows=True),
     command("backup verify", f"backup.age {_KEY}"),
-    command("snapshot status"),
-    command("snapshot create", grows=True),
-    Item("ssoctl snapshot unpack", _unpack_snapshot, grows=True),
     command("master status"),
     command("servers list"),
     command("check-health", "--certificate-days 0"),
@@ -162,6 +160,9 @@ ITEMS = [
     module("unit_credential_info", application="billing"),
     lookup("config", "billing/c1"),
     lookup("credential", "people"),
+    command("snapshot status")._replace(prepare=Site.enable_snapshots),
+    command("snapshot create", grows=True)._replace(prepare=Site.enable_snapshots),
+    Item("ssoctl snapshot unpack", _unpack_snapshot, Site.enable_snapshots, grows=True),
     Item("start of the delivery service", Site.start_deliveries, grows=True),
     command("deliver check", "--file plan.json", grows=True),
     Item("ssoctl deliver status", _show_deliveries, grows=True),

@@ -76,7 +76,6 @@ class Site:
             "PYTHONDONTWRITEBYTECODE": "",  # a host has compiled modules
             "ANSIBLE_COLLECTIONS_PATH": str(collections),
         }
-        with_snapshots("interval = 86400")(self.server)  # only on request
         self._uses = 0
 
     def fill_in(self, text: str) -> str:
@@ -149,6 +148,14 @@ class Site:
     def start_server(self) -> Cost:
         self.server.start_until_ready()
         return Cost()
+
+    def enable_snapshots(self) -> None:
+        """The server makes one at its start, and others only on request."""
+        if "[snapshots]" not in self.server.config.read_text():
+            with_snapshots("interval = 86400")(self.server)
+            self.server.stop()
+            self.server.start_until_ready()
+            self.ssoctl("snapshot create")
 
     def _server_seconds(self) -> float:
         return family_cpu_seconds(pid_of(self.server)) if self.server.process else 0.0
