@@ -89,7 +89,7 @@ def test_sealing_with_which_ssod_would_not_start_is_refused(env: Environment) ->
     fingerprint = "systemctl show --property MainPID ssod; systemctl cat ssod; cat /etc/ssod/ssod.toml"
     before = env.ssh("m1", fingerprint)
     run = env.run_failing_playbook("site", *options(env, "m1"), "-e", "sso_sealing_token_groups=misspelt")
-    assert "systemd on m1 cannot start a unit with" in run.text
+    assert "systemd cannot start a unit with" in run.text and "SupplementaryGroups=misspelt" in run.text
     assert env.ssh("m1", fingerprint) == before
 
 
