@@ -101,12 +101,12 @@ class ConfigRepository(Repository):
                 select(t.config_value.c.name, t.config_value.c.field)
                 .where(t.config_value.c.application == application)
                 .order_by(t.config_value.c.field)
-            ):
+            ).all():
                 fields.setdefault(name, []).append(field)
             rows = connection.execute(select(t.config).where(t.config.c.application == application).order_by(t.config.c.name))
             found = {
                 r.name: ConfigSummary(r.name, r.version, as_utc(r.updated_at), tuple(fields.get(r.name, ())), parse_notes(r.notes))
-                for r in rows
+                for r in rows.all()
             }
             if application not in connection.signer.state.holds:
                 return list(found.values())

@@ -3,9 +3,11 @@
 Only one thread may use it, except for `read_states`. Each method that writes is one transaction, which is on the disk afterwards.
 """
 
+import math
 import sqlite3
 import threading
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import closing
 from pathlib import Path
 from typing import Any, Literal, TypeVar
 
@@ -40,7 +42,7 @@ CREATE INDEX configs ON copy_note (kind) WHERE kind = 'config' AND has_row;
 INSERT INTO copy_header VALUES (x'');
 COMMIT;
 """
-_KEY = "kind = ? AND key1 = ? AND key2 = ?"
+_IS_WANTED = "kind = json_extract(value, '$[0]') AND key1 = json_extract(value, '$[1]') AND key2 = json_extract(value, '$[2]')"
 _encode, _decode = msgspec.msgpack.Encoder().encode, msgspec.msgpack.Decoder(Note).decode
 
 _Part = Literal["record", "note"]
@@ -83,12 +85,18 @@ def _select_table(connection: sqlite3.Connection, part: _Part, table: SignedTabl
     return {to_row_id(table.name, key1, key2): _decode(each) for key1, key2, each in found}
 
 
-def _select_row(connection: sqlite3.Connection, part: _Part, row: RowId) -> tuple[Note, int]:
-    """Also returns the size of the note."""
-    sql = f"SELECT fingerprint, {part} FROM copy_note WHERE {_KEY}"  # noqa: S608  constants
-    for fingerprint, encoded in connection.execute(sql, (row.table, *to_pair(row))).fetchall():
-        return _decode(encoded)._replace(fingerprint=fingerprint), len(encoded)
-    return Note(), 0
+def _select_rows(
+    connection: sqlite3.Connection, part: _Part, rows: Sequence[RowId], max_bytes: float = math.inf
+) -> dict[RowId, Note]:
+    """The notes of the first rows, until they have more than `max_bytes`. A row without a note gets an empty one."""
+    sql = f"SELECT wanted.key, fingerprint, {part} FROM json_each(?) AS wanted LEFT JOIN copy_note ON {_IS_WANTED}"  # noqa: S608  constants
+    keys, notes, size = msgspec.json.encode([(row.table, *to_pair(row)) for row in rows]).decode(), {}, 0
+    with closing(connection.execute(sql, (keys,))) as found:
+        for number, fingerprint, encoded in found:
+            notes[rows[number]] = Note() if encoded is None else _decode(encoded)._replace(fingerprint=fingerprint)
+            if (size := size + len(encoded or b"")) > max_bytes:
+                break
+    return notes
 
 
 def _to_columns(row: RowId, note: Note) -> tuple[object, ...]:
@@ -166,22 +174,12 @@ class CopyFile:
         part: _Part = "note" if with_rows else "record"
         with self._reader_lock:
             self._reader = self._reader or sqlite3.connect(f"{self.path.as_uri()}?mode=ro", uri=True, check_same_thread=False)
-            if rows is None:
-                notes = _select_table(self._reader, part, table)
-            else:
-                notes = {row: _select_row(self._reader, part, row)[0] for row in rows}
+            notes = _select_table(self._reader, part, table) if rows is None else _select_rows(self._reader, part, list(rows))
         return {row: each.state for row, each in notes.items() if each.state is not None}
 
     def load(self, rows: Iterable[RowId], part: _Part = "note") -> dict[RowId, Note]:
         """The notes of the first rows, and of all unless they are large. A row without a note gets an empty one."""
-        notes, size = {}, 0
-        with self._connection as connection:
-            connection.execute("BEGIN")  # otherwise, SQLite locks the file for each statement
-            for row in rows:
-                notes[row], length = _select_row(connection, part, row)
-                if (size := size + length) > MAX_BATCH_BYTES:
-                    break
-        return notes
+        return _select_rows(self._connection, part, list(rows), MAX_BATCH_BYTES)
 
     def load_table(self, table: SignedTable) -> dict[RowId, Note]:
         return _select_table(self._connection, "note", table)
