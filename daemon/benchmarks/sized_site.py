@@ -244,12 +244,11 @@ class Site:
 
 
 @contextmanager
-def filled_site(root: Path, collections: Path, scale: int) -> Iterator[Site]:
+def empty_site(root: Path, collections: Path, scale: int) -> Iterator[Site]:
     root.mkdir()
     with running_postgres() as postgres:
         site = Site(root, postgres, collections, scale)
         try:
-            site.fill()
             yield site
         finally:
             site.server.stop()

@@ -20,7 +20,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "tests" / "support"), str(REPOSITOR
 from figures import Figure, Limit, compared_figure, log  # noqa: E402
 from on_postgres import run_in_directory  # noqa: E402
 from sized_items import ITEMS, Item  # noqa: E402
-from sized_site import Cost, Site, filled_site  # noqa: E402
+from sized_site import Cost, Site, empty_site  # noqa: E402
 from support import releases  # noqa: E402
 
 RELEASE_0_5_0 = "c5a46b8d"
@@ -51,8 +51,9 @@ def measure(root: Path, items: Sequence[Item], rounds: int) -> list[Figure]:
         wanted.append((root / "earlier", releases.from_git(RELEASE_0_5_0, root / "0.5.0").collections, 10))
     log("filling the stores")
     with ExitStack() as stack:
+        sites = [stack.enter_context(empty_site(*each)) for each in wanted]
         with ThreadPoolExecutor() as threads:
-            sites = list(threads.map(lambda each: stack.enter_context(filled_site(*each)), wanted))
+            list(threads.map(Site.fill, sites))
         return [figure for item in items for figure in measure_item(item, sites if item.speedup else sites[:2], rounds)]
 
 
