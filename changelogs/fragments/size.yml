@@ -11,3 +11,4 @@ bugfixes:
 minor_changes:
   - ssod - all values of a configuration can have 16 MiB together, as one request can. A larger configuration stays readable, and can be
     changed as long as it does not grow.
+  - ssoctl - ``mapping load`` needs about twice the CPU time, mostly to keep the records with which a server notices a database that has gone back.
