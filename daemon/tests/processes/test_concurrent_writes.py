@@ -110,6 +110,7 @@ def test_write_fails_if_its_wait_for_the_replica_is_cancelled(own_postgres: Post
         status, problem = write_and_cancel(*request)
         assert (status, "a failover could lose it" in str(problem)) == (503, True), problem
     assert m1.call("GET", f"{PATH}/db")[0] == 200
+    assert m1.ok("POST", f"{PATH}-batch", {"names": ["db"]})["configs"]  # a read does not wait, although this one is a POST
     s1.send(signal.SIGCONT)
     for server, name in ((s1, "db"), (m1, "db"), (m1, "absent")):  # a module would report `ok` after these reads
         with ThreadPoolExecutor(1) as pool:

@@ -90,6 +90,7 @@ class ConfigRoutes(ServiceBase, RouteGroup):
         "Read up to 1,000 configurations, without masked values",
         "read configuration",
         problems=(*APPLICATION_ERRORS, InvalidValue, *DECRYPT_ERRORS),
+        read_only=True,
     )
     async def get_config_batch(self, request: Request, body: ConfigBatchBody) -> schemas.ConfigBatch:
         configs, remaining = await self._configs.get_first(request.call, request.path[0], body.names)
