@@ -12,6 +12,7 @@ from sqlalchemy import text
 
 from ssod.config import parse_postgres_url
 from ssod.db.engine import create_database_engine
+from ssod.errors import ConfigurationRefused
 
 
 @pytest.fixture(scope="module")
@@ -55,6 +56,37 @@ def test_port_may_come_from_outside_the_url(
     monkeypatch.setenv("PGSERVICEFILE", str(tmp_path / "services"))
     monkeypatch.setenv(variable, value or str(cluster.port))
     assert port_of_session(f"postgresql://ssod@127.0.0.1/postgres{query}") == cluster.port
+
+
+@pytest.fixture
+def services(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.setenv("PGSERVICEFILE", str(tmp_path / "services"))
+    return tmp_path / "services"
+
+
+@pytest.mark.needs("postgres")
+def test_primary_is_found_among_the_hosts_of_a_service(cluster: Postgres, authority: Authority, services: Path) -> None:
+    with running_postgres(authority, of=cluster) as standby:
+        services.write_text(f"[sso]\nhost=127.0.0.1,127.0.0.1\nport={standby.port},{cluster.port}\n")
+        assert port_of_session("postgresql://ssod@/postgres?service=sso") == cluster.port
+
+
+@pytest.mark.needs("postgres")
+def test_service_may_name_the_schema(cluster: Postgres, services: Path) -> None:
+    """Otherwise, the environment would use the tables of another one."""
+    cluster.execute("CREATE SCHEMA staging")
+    services.write_text(f"[sso]\nhost=127.0.0.1\nport={cluster.port}\noptions=-csearch_path=staging\n")
+    engine = create_database_engine("postgresql://ssod@/postgres?service=sso")
+    with engine.connect() as connection:
+        assert connection.scalar(text("SELECT current_schema()")) == "staging"
+    engine.dispose()
+
+
+def test_unknown_service_is_refused(services: Path) -> None:
+    services.write_text("[other]\n")
+    with pytest.raises(ConfigurationRefused) as refused:
+        create_database_engine("postgresql:///?service=sso")
+    assert refused.value.conditions[0] == 'database.url: definition of service "sso" not found'
 
 
 @pytest.mark.parametrize(

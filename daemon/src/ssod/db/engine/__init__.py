@@ -185,9 +185,9 @@ def _make_connection_ping_optional(dialect: Dialect) -> None:
 
 
 def _create_postgres_engine(url: str, password_file: str | None, login_wait: float, *, no_timeouts: bool, restored: bool) -> Engine:
-    from ssod.db.engine.primary import PrimaryConnector, with_default_port  # do not load PostgreSQL's driver if SQLite is used
+    from ssod.db.engine.primary import PrimaryConnector, with_libpq_defaults  # do not load PostgreSQL's driver if SQLite is used
 
-    parameters = with_default_port(parse_postgres_url(url))
+    parameters = with_libpq_defaults(parse_postgres_url(url))
     timeouts = _NO_SESSION_TIMEOUTS if no_timeouts else _SESSION_TIMEOUTS
     settings = timeouts if no_timeouts else timeouts | _SESSION_KEEPALIVES
     url_options = parameters.get("options", "")

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import psycopg
-from psycopg.conninfo import conninfo_attempts
+from psycopg.conninfo import conninfo_attempts, make_conninfo
 
 from ssod.db.engine.host_login import (
     IsStandby,
@@ -28,6 +28,7 @@ from ssod.db.engine.host_login import (
 from ssod.db.engine.pool import LOGIN_IS_RUNNING, leave_login_if_pool_has_connection
 from ssod.db.engine.port_probe import is_login_overtaken, is_readable, open_probe
 from ssod.db.response_times import SLOW_SECONDS
+from ssod.errors import ConfigurationRefused
 from ssod.system.backoff import Backoff
 from ssod.system.dns_cache import shared_dns_cache
 
@@ -59,10 +60,17 @@ class _Login:
     has_ended: threading.Event = field(default_factory=threading.Event)
 
 
-def with_default_port(parameters: Parameters) -> Parameters:
-    """Add the port that libpq would use, such as that of PGPORT. With `service`, only libpq knows it, so nothing probes it."""
-    default = next(each.val for each in psycopg.pq.Conninfo.get_defaults() if each.keyword == b"port")
-    return parameters if "service" in parameters or not default else {"port": default.decode(), **parameters}
+def with_libpq_defaults(parameters: Parameters) -> Parameters:
+    """Add the hosts, ports and options that libpq would take from a service file, or from variables such as PGPORT. `ssod` needs
+    them to find the primary and the schema. Raises ConfigurationRefused if libpq cannot read the service.
+    """
+    # libpq reads a service only for a connection. With this invalid value, it gives up before it contacts a host.
+    unusable = psycopg.pq.PGconn.connect_start(make_conninfo(**parameters | {"target_session_attrs": "invalid"}).encode())
+    found, error = {each.keyword.decode(): each.val for each in unusable.info}, unusable.get_error_message()
+    unusable.finish()
+    if found["port"] is None:  # libpq has not come as far as its defaults
+        raise ConfigurationRefused("the service of the SSO database cannot be read", conditions=[f"database.url: {error}"])
+    return parameters | {name: value.decode() for name in ("host", "hostaddr", "port", "options") if (value := found[name])}
 
 
 class PrimaryConnector:
@@ -129,7 +137,7 @@ class PrimaryConnector:
             return last
         login = self._logins[_endpoint(attempt)] = _Login(attempt, last.backoff if last else LOGIN_BACKOFF)
         # PostgreSQL starts a process even for the probe. A host that is known to be slow does not need that.
-        probes = bool(attempt.get("hostaddr")) and "port" in attempt and not (last and last.was_slow)
+        probes = bool(attempt.get("hostaddr")) and not (last and last.was_slow)
         threading.Thread(target=self._run, args=(login, arguments, may_be_standby, probes), name="ssod-login", daemon=True).start()
         return login
 
@@ -190,9 +198,9 @@ def _use_cached_dns_addresses(parameters: Parameters) -> None:
     every caller.
     """
     hosts = str(parameters.get("host") or "").split(",")
-    if parameters.get("hostaddr") or "port" not in parameters or not all(hosts) or any(host.startswith("/") for host in hosts):
+    if parameters.get("hostaddr") or not all(hosts) or any(host.startswith("/") for host in hosts):
         return
-    ports = str(parameters["port"]).split(",")
+    ports = str(parameters.get("port") or 5432).split(",")
     with ThreadPoolExecutor(len(hosts)) as pool:
         cached = list(pool.map(_addresses_if_dns_slow, hosts))
     if not any(cached):
