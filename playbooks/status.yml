@@ -23,7 +23,7 @@
       holdfast.sso._server_status:
       register: __sso_early_status
       when:
-        - inventory_hostname in groups['sso_servers'][:2]
+        - inventory_hostname in groups.get('sso_servers', [])[:2]
         - __sso_client_deliveries.status is defined
 
 - name: Read the state of the servers
