@@ -50,9 +50,9 @@ def test_our_roles_do_nothing_under_another_tag(tmp_path: pathlib.Path) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("keywords", "cause"), [({"serial": 1}, "without `serial`"), ({"strategy": "free"}, "add `strategy: linear`")])
-def test_role_refuses_in_its_first_task_if_the_hosts_do_not_run_together(tmp_path: pathlib.Path, keywords: dict[str, t.Any], cause: str) -> None:
+def test_role_refuses_in_its_survey_if_the_hosts_do_not_run_together(tmp_path: pathlib.Path, keywords: dict[str, t.Any], cause: str) -> None:
     code, printed = run(tmp_path, [play(hosts="sso_servers", roles=["holdfast.sso.server"], **keywords)])
-    assert code == 2 and cause in printed and "included:" not in printed, printed
+    assert code == 2 and cause in printed and "Survey the hosts" in printed.rpartition("TASK [")[2], printed
 
 
 @pytest.mark.parametrize("shows_ok_hosts", ["true", "false"])
