@@ -17,6 +17,7 @@ from actors import Program
 from ansible_collections.holdfast.sso.plugins.module_utils._pki.certificates import load_certificates
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki import ca
 from ansible_collections.holdfast.sso.plugins.plugin_utils._pki.issued import identify_certificate
+from ansible_collections.holdfast.sso.tests.unit.support.local_hosts import make_host
 from ansible_collections.holdfast.sso.tests.unit.support.rig import Outcome, run_module
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from databases import create_schema
@@ -106,7 +107,8 @@ def test_program_with_a_revoked_key_gets_a_new_one_and_its_signing_request_is_re
     server.authority.write(tmp_path / "pki/ca.pem")
     (tmp_path / "pki/ca.key").touch(0o600)
     (tmp_path / "pki/ca.key").write_bytes(server.authority.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
-    host = {"ansible_host": "127.0.0.1", "sso_address": server.address, "sso_control_dir": str(tmp_path)}
+    host = make_host(tmp_path / "m1") | {"sso_address": server.address, "sso_control_dir": str(tmp_path)}
+    server.authority.write(tmp_path / "m1/etc/ssod/tls/ca.pem")
     (tmp_path / "hosts.json").write_text(json.dumps({"sso_servers": {"hosts": {"m1": host}}}))
     files = tuple(tmp_path / "programs/job" / name for name in ("client.pem", "client.key"))
 
