@@ -16,7 +16,7 @@
 - name: Decide what to do
   ansible.builtin.import_tasks: plan.yml
   vars:
-    _sso_asked_server: "{{ __sso_asked.server or inventory_hostname }}"
+    _sso_asked_server: "{{ __sso_asked.server | default(inventory_hostname, true) }}"  # Ansible needs a host even if it skips the task
   when: __sso_asked.server != ''
 
 - name: Make what a new environment lacks, and ask the master itself

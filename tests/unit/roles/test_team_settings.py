@@ -41,6 +41,13 @@ def test_no_task_of_our_playbooks_runs_under_another_tag(tmp_path: pathlib.Path)
     assert (code, [line.split()[1] for line in printed.splitlines() if line.startswith("TASK")]) == (0, ["[debug]"]), printed
 
 
+@pytest.mark.parametrize("topology", ["standby_promotion", "database_cluster"])
+def test_site_can_be_skipped_by_a_condition(tmp_path: pathlib.Path, topology: str) -> None:
+    """A restore and a rebuild do that. Ansible evaluates `hosts`, `loop` and `delegate_to` before the condition."""
+    code, printed = run(tmp_path, [{"import_playbook": "holdfast.sso.site", "when": "false"}], "-e", f"sso_topology={topology}")
+    assert (code, "ok: " in printed) == (0, False), printed
+
+
 @pytest.mark.slow
 def test_our_roles_do_nothing_under_another_tag(tmp_path: pathlib.Path) -> None:
     roles = [f"holdfast.sso.{path.parts[-3]}" for path in PROJECT.glob("roles/*/tasks/main.yml") if path.parts[-3] != "password"]
