@@ -94,14 +94,13 @@ def test_killed_change_loses_no_passphrase(pair: Environment, ann: Administrator
     assert bob.run_playbook("backup_secret").changes == []
 
 
-def test_rotation_after_a_killed_change_gives_no_new_secret_to_the_old_passphrase(
-    pair: Environment, ann: Administrator, bob: Administrator, tmp_path: Path
-) -> None:
+def test_old_passphrase_opens_no_snapshot_from_after_a_killed_change(pair: Environment, ann: Administrator, bob: Administrator, tmp_path: Path) -> None:
     """The master makes a snapshot as soon as it has the next secret."""
     with ann.working():
         kill_after_storing(pair, "m2", "change_passphrase")
     new, old = write_passphrases(ann.key_file, tmp_path)[:2]
-    assert opens_new_snapshot(pair, old)
+    assert "is for a retired passphrase" in pair.ssh(pair.master(), "ssoctl snapshot create 2>&1", check=False)
+    assert "a retired passphrase" in pair.run_failing_playbook("status", "-e", "sso_strict=true").text
     bob.receive_key(ann.key_file)
     with bob.working(), pair.start_playbook("rotate_secret") as playbook:
         playbook.wait_for_output("Back up the keyring with the next secret")

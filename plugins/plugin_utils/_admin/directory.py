@@ -11,7 +11,8 @@ import re
 import shlex
 import typing as t
 
-from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import HEADER_PATTERN
+from ansible_collections.holdfast.sso.plugins.module_utils._backups.snapshot_key import KEY_PATH
+from ansible_collections.holdfast.sso.plugins.plugin_utils._admin.state import HEADER_PATTERN, parse_header
 
 DIRECTORY = "/etc/ssod/admin"
 STATE, BACKUP = "state", "backup"
@@ -19,6 +20,8 @@ STATE, BACKUP = "state", "backup"
 EXPORT = "admin.json"
 EXPORT_FORMAT = "holdfast admin directory 1"
 STORED = "stored"
+# It replaces a key for snapshots. ssod then makes no snapshot, and its status asks for site.yml.
+RETIRED_SNAPSHOT_KEY = '{"backup": "retired"}'
 # Without pipelining, a script is one argument of a command.
 MAX_SCRIPT_CHARACTERS = 60_000
 
@@ -40,6 +43,7 @@ mkdir -m 700 .new
 {writes}
 [ ! -e .new/backup ] || chmod 600 .new/backup
 sync .new/*
+{retirement}
 mv .new/* .
 rmdir .new
 sync . ..
@@ -59,7 +63,11 @@ def split_output(output: str) -> tuple[str, dict[str, str]]:
 def make_write_script(files: t.Mapping[str, str], expected_header: str) -> str:
     """Return a script that prints STORED, or else an error. It writes nothing unless the server's state still has the expected first line."""
     writes = "\n".join(f"printf %s {shlex.quote(text)} >.new/{name}" for name, text in files.items())
-    return _WRITE_SCRIPT.format(directory=DIRECTORY, pattern=HEADER_PATTERN, expected=shlex.quote(expected_header), writes=writes, stored=STORED)
+    # A new admin key retires the passphrase. If the run ends before the next backup, later snapshots must not open with that passphrase.
+    key_ids = {header.key_id for header in map(parse_header, (f"{expected_header}\n", files.get(STATE, ""))) if header}
+    retirement = f"[ ! -e {KEY_PATH} ] || {{ echo '{RETIRED_SNAPSHOT_KEY}' >{KEY_PATH}; sync {KEY_PATH}; }}" if len(key_ids) > 1 else ""
+    expected = shlex.quote(expected_header)
+    return _WRITE_SCRIPT.format(directory=DIRECTORY, pattern=HEADER_PATTERN, expected=expected, writes=writes, retirement=retirement, stored=STORED)
 
 
 def split_into_scripts(files: t.Mapping[str, str]) -> list[dict[str, str]]:

@@ -27,7 +27,7 @@ class Server:
         self.admin, self.lease, self.uptime, self._monkeypatch = root / "ssod/admin", root / "lease", root / "uptime", monkeypatch
 
     def start(self, script: str) -> subprocess.Popen[str]:
-        for path, own in {directory.DIRECTORY: self.admin, lease.FILE: self.lease, "/proc/uptime": self.uptime}.items():
+        for path, own in {"/etc/ssod": self.admin.parent, lease.FILE: self.lease, "/proc/uptime": self.uptime}.items():
             script = script.replace(path, str(own))
         return subprocess.Popen(["sh", "-c", script], stdout=subprocess.PIPE, text=True, umask=0o077)
 
@@ -61,6 +61,15 @@ def test_files_are_read_as_they_were_written(server: Server) -> None:
     assert (server.write({"stored-1": ""}), server.read()) == (directory.STORED, {"stored-1": ""})
     files = {"host-1.pem": "-n it's $(id) `id` %s \\n\n\n{ü}\n", "backup": "{}\n", "state": FIRST}
     assert (server.write(files), server.read()) == (directory.STORED, files | {"stored-1": ""})
+
+
+def test_only_a_new_admin_key_retires_the_key_for_snapshots(server: Server) -> None:
+    key, snapshot_key = AdminKey("a" * 32), server.admin.with_name("snapshot-key.json")
+    first, second, third = (seal_state(State(), each, number) for number, each in enumerate((key, key, key.replace("another passphrase")), 1))
+    snapshot_key.parent.mkdir()
+    snapshot_key.write_text("a key")
+    assert (server.write({"state": first}), server.write({"state": second}, first), snapshot_key.read_text()) == ("stored", "stored", "a key")
+    assert (server.write({"state": third}, second), snapshot_key.read_text()) == ("stored", '{"backup": "retired"}\n')
 
 
 def test_ssod_may_read_all_but_the_backup_whatever_the_umask_is(server: Server) -> None:
