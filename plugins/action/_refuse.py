@@ -20,6 +20,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible.plugins.action import ActionBase
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import add_earlier_warnings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.refusal import refusal
 
 # `reasons` is not a list here, because Ansible would split one reason at its commas.
@@ -40,4 +41,4 @@ class ActionModule(ActionBase):
         reasons = [str(each).strip() for each in given if each]
         for warning in options["warnings"]:
             self._display.warning(warning)
-        return refusal(reasons, options["heading"]) if reasons else {"changed": False}
+        return add_earlier_warnings(refusal(reasons, options["heading"])) if reasons else {"changed": False}

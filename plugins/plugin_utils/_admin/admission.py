@@ -205,7 +205,7 @@ class Admission:
         if key and key.id == header.key_id:
             raise Refused([f"the state on {', '.join(copies)} is damaged or altered: find out why, and delete {directory.DIRECTORY}/state there"])
         if key:
-            raise Refused([f"{path} is an old admin key: somebody has replaced it with change_passphrase.yml", GET_KEY])
+            raise Refused([f"{path} is an old admin key: somebody has replaced it", GET_KEY])
         if not (request.ca_key_is_lost if request.uses_ca else request.passphrase_is_lost):
             raise Refused([f"these servers belong to an environment, and this control node lacks its admin key: {path}", GET_KEY])
         self.session.draft_id = header.environment

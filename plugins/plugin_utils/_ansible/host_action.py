@@ -12,6 +12,7 @@ import typing as t
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.login import ask_patiently, task_timeout, time_limit
+from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.play import add_earlier_warnings
 from ansible_collections.holdfast.sso.plugins.plugin_utils._ansible.shell import ShellAction, can_switch_pipelining_off
 from ansible_collections.holdfast.sso.plugins.plugin_utils._model.host import Host
 
@@ -74,7 +75,7 @@ class HostAction(FirstContactAction):
         self.host = self._task.delegate_to or self.variables["inventory_hostname"]
         self._facts: Result = {}
         self._warnings: list[str] = []
-        result = self.execute(self.read_options())
+        result = add_earlier_warnings(self.execute(self.read_options()))
         kept = {"ansible_facts": self._facts | result.get("ansible_facts", {}), "warnings": [*self._warnings, *result.get("warnings", ())]}
         return {"changed": False, **result, **{name: each for name, each in kept.items() if each}}
 

@@ -6,6 +6,7 @@
 
 """What an action needs to know of its play, and how it prints a report there."""
 
+import json
 import typing as t
 
 from ansible import constants as C
@@ -35,6 +36,12 @@ def repeat_warnings(report: str) -> list[str]:
     """The warnings of this run that the report lacks. Ansible has no public list of them, but keeps one so that it prints each only once."""
     texts = {each.removeprefix("[WARNING]: ").partition("\nOrigin: ")[0].strip() for each in Display()._warns}
     return [f"WARNING: {each}" for each in sorted(texts) if each not in report and not any(harmless in each for harmless in HARMLESS_WARNINGS)]
+
+
+def add_earlier_warnings(result: dict[str, t.Any]) -> dict[str, t.Any]:
+    """A failure ends the run before its report, so its result must have what a person has to do."""
+    earlier = repeat_warnings(json.dumps(result, ensure_ascii=False, default=str)) if result.get("failed") else []
+    return result | {"see_also": earlier} if earlier else result
 
 
 def show_report(action: ActionBase, text: str | t.Sequence[str], heading: str = "failed", errors: t.Iterable[str] = ()) -> dict[str, t.Any]:

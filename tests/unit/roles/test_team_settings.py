@@ -62,6 +62,15 @@ def test_role_refuses_in_its_survey_if_the_hosts_do_not_run_together(tmp_path: p
     assert code == 2 and cause in printed and "Survey the hosts" in printed.rpartition("TASK [")[2], printed
 
 
+@pytest.mark.parametrize("failing", [{"holdfast.sso._refuse": {"reasons": "it cannot work"}}, {"holdfast.sso._last_lines": {"shows_outcome": True}}])
+def test_refusal_repeats_the_warnings_of_its_run(tmp_path: pathlib.Path, failing: dict[str, t.Any]) -> None:
+    outcome = {"set_fact": {"__sso_outcome": {"heading": "refused", "errors": ["it cannot work"]}}}
+    warning = {"holdfast.sso._refuse": {"reasons": [], "warnings": ["share the colleague's new key"]}}
+    code, printed = run(tmp_path, [play(outcome, warning, failing)])
+    assert (code, printed.partition("it cannot work")[0].count("TASK [")) == (2, 3), printed
+    assert printed.rpartition("TASK [")[2].count("WARNING: share the colleague's new key") == 1, printed
+
+
 @pytest.mark.parametrize("shows_ok_hosts", ["true", "false"])
 def test_report_is_shown_once(tmp_path: pathlib.Path, shows_ok_hosts: str) -> None:
     code, printed = run(tmp_path, [play({"holdfast.sso._report": {"msg": "master m1\nepoch 7"}})], ANSIBLE_DISPLAY_OK_HOSTS=shows_ok_hosts)
