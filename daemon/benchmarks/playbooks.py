@@ -28,14 +28,14 @@ from support.waiting import wait_for
 LAYOUTS = {
     "embedded": {"sso1": ["sso_servers"]},
     "standby": {"m1": ["sso_master"], "m2": ["sso_standbys"], "db1": ["sso_database"], "web1": ["spare"], "s1": ["spare"]},
-    "cluster": {"c1": ["sso_cluster"], "c2": ["sso_cluster"], "c3": ["sso_cluster"], "db1": ["sso_database"]},
+    "cluster": {name: ["sso_cluster", "sso_database"] for name in ("c1", "c2", "c3")},
 }
 LAYERS = {"sso_database": "postgresql", "sso_cluster": "pacemaker"}
 CLIENTS = [f"web{number}" for number in range(1, 21)]
 # How often a play repeats the task that it measures.
 TASKS = 3
 NO_SLOWER = Limit(below=1)
-# The figures that `measure` compares. A limit for seconds is one for the ratio to the previous release.
+# The figures that `compare_all` compares. A limit for seconds is one for the ratio to the previous release.
 TARGETS = {
     ("a standby's promotion", "tasks"): Limit(below=11),
     ("a standby's promotion", "lines"): Limit(below=51),
@@ -76,8 +76,7 @@ def environment(
         found = Environment(name, groups, PROJECT / "tests/hosts/inventory/hosts.yml", config=empty_config)
         found.collections = release.collections
         # Each environment begins with empty caches. Ansible has bytecode, as after `pip install`.
-        topology = {"sso_topology": "cluster"} if layout == "cluster" else {}
-        variables = {"all": {"vars": {"sso_wheelhouse": str(root / name / "wheelhouse")} | topology}}
+        variables = {"all": {"vars": {"sso_wheelhouse": str(root / name / "wheelhouse")}}}
         (own := found.state / "wheelhouse.json").write_text(json.dumps(variables))
         found.inventories.append(own)
         found.environ |= {
@@ -132,7 +131,7 @@ def add_server(found: Environment) -> Run:
     return run_anew(found, "add_server", "-e", "sso_new_server=s1")
 
 
-def measure_recovery(release: releases.Release, root: Path, samples: Samples) -> None:
+def record_recovery(release: releases.Release, root: Path, samples: Samples) -> None:
     """Each environment has one host. The second one is empty, and gets the files of the first."""
     with (
         environment("benchmark-lost", "embedded", release, root) as lost,
@@ -158,14 +157,26 @@ def repeat_site(found: Environment, *arguments: str) -> Run:
     return run
 
 
-def measure_cluster(release: releases.Release, root: Path, samples: Samples, rounds: int) -> None:
-    with environment("benchmark-cluster", "cluster", release, root) as found:
-        found.run_playbook("site")
-        for _ in range(rounds):
-            record(samples, "an unchanged cluster", repeat_site(found))
+def measure_recovery(earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
+    ours: Samples = defaultdict(list)
+    theirs: Samples = defaultdict(list)
+    for release, samples in [(releases.current(), ours), (earlier, theirs)] * rounds:
+        record_recovery(release, root, samples)
+    return compare_all(ours, theirs)
 
 
-def measure(earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
+def measure_cluster(earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
+    ours: Samples = defaultdict(list)
+    theirs: Samples = defaultdict(list)
+    for release, samples in ((releases.current(), ours), (earlier, theirs)):
+        with environment("benchmark-cluster", "cluster", release, root) as found:
+            found.run_playbook("site")
+            for _ in range(rounds):
+                record(samples, "an unchanged cluster", repeat_site(found))
+    return compare_all(ours, theirs)
+
+
+def measure_standby(earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
     """Both releases take turns, so that a change of the machine's load affects both."""
     ours: Samples = defaultdict(list)
     theirs: Samples = defaultdict(list)
@@ -195,11 +206,11 @@ def measure(earlier: releases.Release, root: Path, rounds: int) -> list[Figure]:
         for found, samples in both:
             record(samples, "`add_server.yml`", add_server(found))
             samples["a client's disk", "MB"].append(measure_client_disk(found))
-    for release, samples in ((releases.current(), ours), (earlier, theirs)):
-        log("recover.yml, and a cluster")
-        measure_recovery(release, root, samples)
-        measure_cluster(release, root, samples, rounds)
-    return [compare(name, unit, ours[name, unit], theirs[name, unit], target) for (name, unit), target in TARGETS.items()]
+    return compare_all(ours, theirs)
+
+
+def compare_all(ours: Samples, theirs: Samples) -> list[Figure]:
+    return [compare(*key, ours[key], theirs[key], target) for key, target in TARGETS.items() if key in ours]
 
 
 def compare(name: str, unit: str, ours: list[float], theirs: list[float], target: Limit) -> Figure:
@@ -255,17 +266,20 @@ def measure_clients(earlier: releases.Release, root: Path, rounds: int) -> list[
     ]
 
 
+PARTS = {"standby": measure_standby, "recovery": measure_recovery, "cluster": measure_cluster, "clients": measure_clients}
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("part", choices=PARTS, help="the hosts to measure on")
     parser.add_argument("--quick", action="store_true", help="one round, and not five")
-    parser.add_argument("--clients", action="store_true", help="measure clients and deliveries instead")
     parser.add_argument("--report", type=Path, default=PROJECT / "reports" / "benchmark-playbooks.json")
     options = parser.parse_args()
     try:
         with tempfile.TemporaryDirectory() as directory:
             root = Path(directory)
             earlier = releases.from_git(releases.PREVIOUS, root)
-            figures = (measure_clients if options.clients else measure)(earlier, root, 1 if options.quick else 5)
+            figures = PARTS[options.part](earlier, root, 1 if options.quick else 5)
     except (HostError, subprocess.CalledProcessError) as error:
         log(str(error))
         return 2
