@@ -18,7 +18,7 @@ cat > "$(dirname "$0")/piped"
 { printf 'sealed:'; cat "$(dirname "$0")/piped"; } > "$6"
 """
 
-FAILING_SYSTEMD_CREDS = "#!/bin/sh\ncat > /dev/null\necho 'no TPM2 device' >&2\necho half > \"$5\"\nexit 4\n"
+FAILING_SYSTEMD_CREDS = "#!/bin/sh\ncat > /dev/null\necho 'no TPM2 device' >&2\necho half > \"$6\"\nexit 4\n"
 
 
 @pytest.fixture
